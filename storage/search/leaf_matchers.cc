@@ -97,7 +97,7 @@ class NumberMatcher final : public Matcher {
 class EverythingMatcher final : public Matcher {
  public:
   EverythingMatcher(const Query& query, QueryContext& context)
-      : query_(query), index_(context.index), bm25_(context.index) {}
+      : query_(query), index_(context.index), scorer_(context.scorer) {}
 
   uint64_t estimate() const override { return index_.size(); }
   bool mark(DocumentSet& candidates) override {
@@ -107,14 +107,14 @@ class EverythingMatcher final : public Matcher {
   Hits among(const Hits& candidates) override {
     Hits hits = candidates;
     for (Hit& hit : hits)
-      hit.score = query_.weight == 0 ? 0 : query_.weight * bm25_.score(hit.document, 1);
+      hit.score = query_.weight == 0 ? 0 : query_.weight * scorer_.of_word(hit.document, 1);
     return hits;
   }
 
  private:
   const Query& query_;
   const Index& index_;
-  const Bm25 bm25_;
+  const Scorer& scorer_;
 };
 
 // Of the keys that are named, if any.

@@ -36,12 +36,14 @@ void add_scores(Hits& hits, const Hits& others) {
 class CompositeMatcher : public Matcher {
  public:
   CompositeMatcher(const Query& query, QueryContext& context) : query_(query), context_(context) {
-    for (const Query& child : query.children) children_.push_back(make_matcher(child, context));
+    for (const Query& child : query.children) {
+      children_.push_back(make_matcher(child, context));
+      if (children_.back()->is_of_words()) word_parts_.push_back(children_.back().get());
+    }
   }
 
-  bool is_of_words() const override {
-    return std::ranges::any_of(children_, &Matcher::is_of_words);
-  }
+  bool is_of_words() const override { return !word_parts_.empty(); }
+  std::span<const Matcher* const> word_parts() const override { return word_parts_; }
   bool has_word(std::string_view word, const Field& field) const override {
     context_.budget.spend(children_.size());
     return std::ranges::any_of(children_,
@@ -57,6 +59,7 @@ class CompositeMatcher : public Matcher {
   const Query& query_;
   QueryContext& context_;
   Matchers children_;
+  std::vector<const Matcher*> word_parts_;
 };
 
 class Intersection final : public CompositeMatcher {
@@ -64,6 +67,8 @@ class Intersection final : public CompositeMatcher {
   Intersection(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
     for (const auto& child : children_) rarest_first_.emplace_back(child->estimate(), child.get());
     std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
+    // As in Redis, where the rarest word is next to the second rarest.
+    if (!query.nearness.in_order) std::ranges::stable_sort(word_parts_, {}, &Matcher::estimate);
     marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
   }
 
@@ -77,7 +82,7 @@ class Intersection final : public CompositeMatcher {
       add_scores(fewer, hits);
       hits = std::move(fewer);
     }
-    if (query_.nearness.matters()) keep_near(hits, children_, query_.nearness, context_);
+    if (query_.nearness.matters()) keep_near(hits, word_parts_, query_.nearness, context_);
     return weighted(std::move(hits));
   }
 
@@ -106,14 +111,15 @@ class Union final : public CompositeMatcher {
     return marked_ == children_.size();
   }
   Hits among(const Hits& candidates) override {
+    const Joining joining = context_.scorer.of_alternatives();
     Hits hits;
     for (size_t i = 0; i < children_.size() && context_.budget.spend(); ++i) {
       const Hits more = children_[i]->among(candidates);
       hits.insert(hits.end(), more.begin(), more.end());
       // Many children may find the same documents.
-      if (hits.size() > 4 * candidates.size()) sort_and_join(hits, Joining::kSum, context_.budget);
+      if (hits.size() > 4 * candidates.size()) sort_and_join(hits, joining, context_.budget);
     }
-    sort_and_join(hits, Joining::kSum, context_.budget);
+    sort_and_join(hits, joining, context_.budget);
     return weighted(std::move(hits));
   }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "storage/search/kept_values.h"
 #include "storage/search/query.h"
 #include "storage/search/query_budget.h"
+#include "storage/search/scorer.h"
 
 namespace kvorum::search {
 
@@ -31,6 +33,7 @@ struct QueryContext {
   const KeptValues& values;
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
+  const Scorer scorer;
   size_t expansions = 0;
 };
 
@@ -53,6 +56,8 @@ class Matcher {
   [[nodiscard]] virtual bool has_word(std::string_view /*word*/, const Field& /*field*/) const {
     return false;
   }
+  // Of an intersection or union: its parts that look for words. Scores depend on this order.
+  [[nodiscard]] virtual std::span<const Matcher* const> word_parts() const { return {}; }
 };
 using Matchers = std::vector<std::unique_ptr<Matcher>>;
 
@@ -63,7 +68,6 @@ using Matchers = std::vector<std::unique_ptr<Matcher>>;
 // The hits whose documents are among the candidates.
 [[nodiscard]] Hits only_among(Hits hits, const Hits& candidates);
 // Sorts any hits, and joins those of one document.
-enum class Joining : uint8_t { kSum, kBest };
 void sort_and_join(Hits& hits, Joining joining, QueryBudget& budget);
 
 }  // namespace kvorum::search

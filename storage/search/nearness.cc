@@ -1,6 +1,7 @@
 #include "storage/search/nearness.h"
 
 #include <algorithm>
+#include <cmath>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -51,8 +52,10 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
          (nearness.slop < 0 || *span - (std::ssize(places) - 1) <= nearness.slop);
 }
 
-void find_positions(DocumentNumber document, const std::vector<const Matcher*>& parts,
-                    QueryContext& context, std::vector<std::vector<Position>>& positions) {
+// The result points into `positions`, which has a list for each part.
+PositionLists find_positions(DocumentNumber document, WordParts parts, QueryContext& context,
+                             std::vector<std::vector<Position>>& positions) {
+  for (std::vector<Position>& each : positions) each.clear();
   const Definition& definition = context.index.definition();
   const IndexedValue stored = context.values.value_of(document);
   const Document& indexed = context.index.documents()[document];
@@ -71,27 +74,33 @@ void find_positions(DocumentNumber document, const std::vector<const Matcher*>& 
       });
     });
   }
+  PositionLists places;
+  for (const std::vector<Position>& each : positions) {
+    if (!each.empty()) places.emplace_back(each);
+  }
+  return places;
 }
 
 }  // namespace
 
-void keep_near(Hits& hits, const Matchers& parts, Nearness nearness, QueryContext& context) {
-  std::vector<const Matcher*> of_words;
-  for (const auto& part : parts) {
-    if (part->is_of_words()) of_words.push_back(part.get());
-  }
-  if (of_words.size() < 2) return;
-  std::vector<std::vector<Position>> positions(of_words.size());
+void keep_near(Hits& hits, WordParts parts, Nearness nearness, QueryContext& context) {
+  if (parts.size() < 2) return;
+  std::vector<std::vector<Position>> positions(parts.size());
   std::erase_if(hits, [&](const Hit& hit) {
-    if (!context.budget.spend(positions.size())) return true;
-    for (std::vector<Position>& each : positions) each.clear();
-    find_positions(hit.document, of_words, context, positions);
-    PositionLists places;
-    for (const std::vector<Position>& each : positions) {
-      if (!each.empty()) places.emplace_back(each);
-    }
-    return !is_near(places, nearness, context.budget);
+    return !context.budget.spend(positions.size()) ||
+           !is_near(find_positions(hit.document, parts, context, positions), nearness,
+                    context.budget);
   });
+}
+
+double distance_of_words(DocumentNumber document, WordParts parts, QueryContext& context) {
+  if (parts.size() < 2 || !context.budget.spend(parts.size())) return 1;
+  std::vector<std::vector<Position>> positions(parts.size());
+  const PositionLists places = find_positions(document, parts, context, positions);
+  double squares = 0;
+  for (size_t i = 1; i < places.size(); ++i)
+    squares += std::pow(least_span({places[i - 1], places[i]}, context.budget), 2);
+  return std::max(1.0, std::floor(std::sqrt(squares)));
 }
 
 }  // namespace kvorum::search

@@ -72,7 +72,7 @@ bool QueryRequestReader::read_option() {
     if (!is_language(result_.language))
       in_.fail(result_.language == "chinese" ? not_supported("Chinese") : "No such language");
   } else if (in_.accept("SCORER")) {
-    result_.scorer = base::upper(in_.take("SCORER"));
+    read_scorer();
   } else if (in_.accept("TIMEOUT")) {
     if (in_.left() == 0) in_.fail("Need argument for TIMEOUT");
     const auto timeout_ms = base::parse_integer<uint64_t>(in_.take("TIMEOUT"));
@@ -103,6 +103,17 @@ void QueryRequestReader::read_dialect() {
   options_.dialect = base::parse_integer<int>(in_.take("DIALECT")).value_or(0);
   if (options_.dialect < 1 || options_.dialect > 4)
     in_.fail("DIALECT requires a non negative integer >=1 and <= 4");
+}
+
+void QueryRequestReader::read_scorer() {
+  const std::string_view name = in_.take("SCORER");
+  if (const std::optional<Scoring> scoring = find_scoring(name)) {
+    result_.scoring = *scoring;
+  } else if (base::equal_ignoring_case(name, "HAMMING")) {
+    in_.fail(not_supported("SCORER HAMMING"));
+  } else {
+    in_.fail(base::concat("No such scorer ", excerpt(name)));
+  }
 }
 
 void QueryRequestReader::read_parameters() {
@@ -152,12 +163,6 @@ void QueryRequestReader::refuse_option() {
   const size_t position = in_.position();
   in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "` at position ", position,
                         " for <main>"));
-}
-
-absl::Status QueryRequest::check_scorer() const {
-  if (scorer == "BM25STD") return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      base::concat("No such scorer ", excerpt(scorer), ": kvorum has only BM25STD"));
 }
 
 }  // namespace kvorum::search

@@ -12,21 +12,19 @@
 #include "storage/search/definition.h"
 #include "storage/search/limits.h"
 #include "storage/search/query.h"
+#include "storage/search/scoring.h"
 #include "storage/search/token_reader.h"
 
 namespace kvorum::search {
 
 struct QueryRequest {
-  // Call it if scores are used. Some clients name a scorer with every FT.AGGREGATE.
-  [[nodiscard]] absl::Status check_scorer() const;
-
   Query query;
   std::shared_ptr<const VectorQuery> nearest;  // KNN, for which `query` is the filter
   // Those parts that give each match a distance as a further field, KNN first; and their names.
   std::vector<const VectorQuery*> distances;
   std::vector<std::string> distance_names;
   int dialect = 1;
-  std::string scorer = "BM25STD";
+  Scoring scoring = Scoring::kBm25Std;
   std::string language;                     // of its words; empty: the index's
   uint64_t timeout_ms = kDefaultTimeoutMs;  // 0: none
 };
@@ -61,6 +59,7 @@ class QueryRequestReader {
 
  private:
   void read_dialect();
+  void read_scorer();
   void read_parameters();
   void add_distances(const Query& query);
   void add_distance(const VectorQuery& query);

@@ -43,7 +43,6 @@ absl::StatusOr<Request> RequestParser::parse() {
   absl::StatusOr<QueryRequest> query = query_.finish(std::move(filters_));
   if (!query.ok()) return query.status();
   static_cast<QueryRequest&>(result_) = *std::move(query);
-  if (absl::Status scorer = result_.check_scorer(); !scorer.ok()) return scorer;
   if (!sort_by_.empty()) find_what_is_sorted_by();
   if (!in_.status().ok()) return in_.status();
   return std::move(result_);
@@ -61,7 +60,7 @@ bool RequestParser::read_option_of_reply() {
   } else if (in_.accept("NOCONTENT")) {
     result_.with_content = false;
   } else if (in_.accept("WITHSCORES")) {
-    result_.with_scores = true;
+    result_.page.with_scores = true;
   } else if (in_.accept("WITHSORTKEYS")) {
     result_.with_sort_keys = true;
   } else {

@@ -16,7 +16,6 @@ struct Request : QueryRequest {
 
   bool with_content = true;
   std::optional<std::vector<NamedField>> returned;  // nullopt: the whole value
-  bool with_scores = false;
   bool with_sort_keys = false;
 };
 

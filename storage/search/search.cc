@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/prefetch.h"
+#include "storage/search/nearness.h"
 #include "storage/search/vectors/range_matcher.h"
 
 namespace kvorum::search {
@@ -35,7 +36,7 @@ Search::Search(const QueryRequest& request, const Page& page, Index& index,
       context_{
           index, values_,
           request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
-          budget},
+          budget, Scorer(request.scoring, index)},
       matcher_(make_matcher(request.query, context_)),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
                budget),
@@ -204,8 +205,7 @@ size_t Search::judge(const Hits& candidates) {
 
 Result Search::result_of(const Hit& hit, double nearest_distance) {
   const Document& document = index_->documents()[hit.document];
-  Result result{hit.document, document.stamp, hit.score * document.score};
-  if (std::isnan(result.score)) result.score = 0;  // weights have overflowed
+  Result result{hit.document, document.stamp, score_of(hit)};
   const Field* const sort_field = page_.sort_field;
   if (!request_.distances.empty() || (sort_field && sort_field->type != FieldType::kNumeric))
     result.more = std::make_unique<Result::More>();
@@ -221,6 +221,18 @@ Result Search::result_of(const Hit& hit, double nearest_distance) {
   }
   if (sort_field != nullptr) find_sort_key(*sort_field, result);
   return result;
+}
+
+double Search::score_of(const Hit& hit) {
+  const double score = context_.scorer.of_document(index_->documents()[hit.document], hit.score);
+  if (std::isnan(score)) return 0;  // weights have overflowed
+  if (!context_.scorer.divides_by_distance()) return score;
+  // The distance takes reading the key's text, and can only lower a positive score.
+  const Result* const last = ranking_.last_if_full();
+  const bool matters = order_of(page_, request_).by == Order::By::kScore
+                           ? last == nullptr || score < 0 || score >= last->score
+                           : page_.with_scores;
+  return matters ? score / distance_of_words(hit.document, matcher_->word_parts(), context_) : score;
 }
 
 void Search::find_sort_key(const Field& field, Result& result) {
@@ -247,6 +259,7 @@ void Search::find_sort_key(const Field& field, Result& result) {
 
 void Search::rank(Result result, Ranking& ranking) {
   const DocumentNumber document = result.document;
+  if (&ranking == &ranking_) best_score_ = std::max(best_score_, result.score);
   const std::optional<DocumentNumber> dropped = ranking.add(std::move(result));
   if (dropped != document) ranked_.add(document);
   if (dropped.has_value()) drop(*dropped);
@@ -258,7 +271,8 @@ void Search::drop(DocumentNumber document) {
 }
 
 Match Search::match() {
-  return {values_.value_of(current_->document), current_->score,
+  const bool divides = context_.scorer.divides_by_best() && best_score_ != 0;
+  return {values_.value_of(current_->document), current_->score / (divides ? best_score_ : 1),
           current_->more == nullptr ? std::span<const double>() : current_->more->distances};
 }
 

@@ -27,6 +27,7 @@ struct Page {
   std::optional<size_t> sort_distance = {};  // among QueryRequest::distance_names
   bool descending = false;
   uint64_t offset = 0, count = UINT64_MAX;
+  bool with_scores = false;  // else those of its matches may be rough
 };
 
 class Search final : public MatchStream, IndexReader {
@@ -73,6 +74,7 @@ class Search final : public MatchStream, IndexReader {
   // Returns how many pass the query, or the filter of KNN.
   size_t judge(const Hits& candidates);
   [[nodiscard]] Result result_of(const Hit& hit, double nearest_distance);
+  [[nodiscard]] double score_of(const Hit& hit);
   void find_sort_key(const Field& field, Result& result);
   void rank(Result result, Ranking& ranking);
   void drop(DocumentNumber document);
@@ -97,6 +99,7 @@ class Search final : public MatchStream, IndexReader {
   DocumentSet ranked_;  // those of the two rankings, and current_
   Ranking nearest_, ranking_;
   uint64_t total_ = 0, skipped_ = 0, given_ = 0;
+  double best_score_ = 0;  // of all matches
   std::optional<Result> current_;
 };
 

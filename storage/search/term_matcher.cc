@@ -1,5 +1,6 @@
 #include "storage/search/term_matcher.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -62,7 +63,6 @@ class TermMatcher final : public Matcher {
 
   const Query& query_;
   QueryContext& context_;
-  const Bm25 bm25_;
   const TermColumn& column_;
   std::vector<Group> groups_;
   uint64_t postings_ = 0;
@@ -74,7 +74,6 @@ class TermMatcher final : public Matcher {
 TermMatcher::TermMatcher(const Query& query, QueryContext& context)
     : query_(query),
       context_(context),
-      bm25_(context.index),
       column_(query.kind == Query::Kind::kWord  ? context.index.words()
               : query.kind == Query::Kind::kTag ? context.index.tags(*query.field)
                                                 : context.index.missing_fields()),
@@ -157,7 +156,7 @@ Hits TermMatcher::among(const Hits& candidates) {
       hits = std::move(found);
     } else {
       hits.insert(hits.end(), found.begin(), found.end());
-      sort_and_join(hits, Joining::kSum, context_.budget);
+      sort_and_join(hits, context_.scorer.of_alternatives(), context_.budget);
     }
   }
   return hits;
@@ -206,8 +205,10 @@ void TermMatcher::add_hit(const Group& group, const Term& term, DocumentNumber d
                           const Occurrences& occurrences, Hits& hits) const {
   if (!is_of_words()) return hits.push_back({document, 0});
   if ((occurrences.fields & group.fields) == 0) return;
-  const double idf = bm25_.idf(group.documents != 0 ? group.documents : term.documents);
-  hits.push_back({document, query_.weight * idf * bm25_.score(document, occurrences.frequency)});
+  const Scorer& scorer = context_.scorer;
+  const double rarity = scorer.rarity(group.documents != 0 ? group.documents : term.documents);
+  hits.push_back(
+      {document, query_.weight * rarity * scorer.of_word(document, occurrences.frequency)});
 }
 
 }  // namespace

@@ -54,12 +54,12 @@ void SearchJob::write_row() {
     if (in_maps) reply.simple_string(text);
   };
   const size_t parts =
-      size_t{1} + request_.with_scores + request_.with_sort_keys + request_.with_content;
+      size_t{1} + request_.page.with_scores + request_.with_sort_keys + request_.with_content;
   const search::Match match = search_.match();
   if (in_maps) reply.map(parts + 1);
   name("id");
   reply.bulk(match.value.entry.key());
-  if (request_.with_scores) {
+  if (request_.page.with_scores) {
     name("score");
     reply.real(match.score);
   }

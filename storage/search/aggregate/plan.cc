@@ -96,8 +96,6 @@ absl::StatusOr<AggregatePlan> PlanParser::parse() {
   absl::StatusOr<QueryRequest> request = query_.finish();
   if (!request.ok()) return request.status();
   plan_.request = *std::move(request);
-  if (absl::Status scorer = plan_.request.check_scorer(); plan_.with_scores && !scorer.ok())
-    return scorer;
   properties_.finish(plan_);
   if (!in_.status().ok()) return in_.status();
   return std::move(plan_);

@@ -157,6 +157,34 @@ TEST_F(SearchCommands, ScoresAreThoseOfBm25) {
               3 * rarity * 2 * 2.2 / (2 + 1.2 * (0.25 + 0.75 * 3 / 2)), 1e-12);
 }
 
+TEST_F(SearchCommands, TheOtherScorers) {
+  check(R"(
+    FT.CREATE i SCORE_FIELD s SCHEMA t TEXT -> +OK
+    HSET a t x,x,x,p,q,y s 0.5 -> :2
+    HSET b t y,x -> :1
+    HSET c t z -> :1)");
+  const auto score_of_a = [&](std::string_view query, std::string_view scorer) {
+    const std::string reply =
+        ask(base::concat("FT.SEARCH i ", query, " WITHSCORES NOCONTENT SCORER ", scorer));
+    return std::stod(reply.substr(reply.find(" a ") + 3));
+  };
+  // Both words have an idf of 1, and are 3 apart. The mean length is 3.
+  EXPECT_DOUBLE_EQ(score_of_a("x", "TFIDF"), 0.5 * 3 / 3);
+  EXPECT_DOUBLE_EQ(score_of_a("p", "TFIDF"), 0.5 * 2 / 3);
+  EXPECT_DOUBLE_EQ(score_of_a("x,y", "TFIDF"), 0.5 * 4 / 3 / 3);
+  EXPECT_DOUBLE_EQ(score_of_a("x|y|z", "tfidf.docnorm"), 0.5 * 4 / 6 / 3);
+  EXPECT_DOUBLE_EQ(score_of_a("x,y", "BM25"), 0.5 * (3 / 5.4 + 1 / 3.4) / 3);
+  EXPECT_DOUBLE_EQ(score_of_a("x,y", "DISMAX"), 4);
+  EXPECT_DOUBLE_EQ(score_of_a("x|y", "DISMAX"), 3);
+  EXPECT_DOUBLE_EQ(score_of_a("x", "DOCSCORE"), 0.5);
+  EXPECT_DOUBLE_EQ(score_of_a("x", "BM25STD.TANH"), std::tanh(score_of_a("x", "BM25STD") / 4));
+  EXPECT_DOUBLE_EQ(score_of_a("x", "BM25STD.NORM"), 0.5 * (3 / 5.1) / (1 / 1.9));
+  check(R"(
+    FT.SEARCH i x WITHSCORES NOCONTENT LIMIT 0 1 SCORER BM25STD.NORM -> *3 :2 b 1
+    FT.AGGREGATE i x,y SCORER TFIDF ADDSCORES -> *3 :2 *2 __score 0.222222222222 *2 __score 2
+    FT.SEARCH i x SCORER TFIDX -> -No such scorer TFIDX)");
+}
+
 TEST_F(SearchCommands, TagsNumbersAndPlaces) {
   add_books();
   EXPECT_EQ(find_set("@t:{RED}"), "b1 b2");

@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 
+#include "storage/search/scoring.h"
 #include "storage/values/earth.h"
 #include "tests/support/random.h"
 #include "tests/unit/node/search/search_fixture.h"
@@ -284,6 +285,20 @@ TEST_P(SearchModel, ARebuiltIndexGivesTheSameScoresAndOrder) {
     ASSERT_EQ(find(query, "DIALECT 2 WITHSCORES"), reply) << query;
   EXPECT_EQ(info("num_records"), rows);
   EXPECT_EQ(info("num_terms"), terms);
+}
+
+// A short page spares the work for matches that cannot enter it.
+TEST_P(SearchModel, WithEachScorerAPageIsAPartOfAllMatches) {
+  create();
+  for (int i = 0; i < 500; ++i) change_a_key();
+  for (const auto& [name, scoring] : search::kScorings) {
+    const std::string options = base::concat("DIALECT 2 WITHSCORES SCORER ", name);
+    for (int i = 0; i < 5; ++i) {
+      const std::string query = base::concat("(", draw_text().text, ") (", draw_text().text, ")");
+      EXPECT_THAT(find(query, options), testing::StartsWith(find(query, options + " LIMIT 0 3")))
+          << name << " " << query;
+    }
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SearchModel, testing::Range<uint64_t>(0, 4));
