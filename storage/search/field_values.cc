@@ -4,7 +4,6 @@
 #include <string>
 
 #include "base/text.h"
-#include "storage/json/matches.h"
 #include "storage/json/quoting.h"
 #include "storage/search/numbers.h"
 
@@ -54,31 +53,36 @@ absl::Status visit_vector(std::string_view value, VisitText visit) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> visit_matches(std::string_view document, const Field& field, VisitText visit) {
-  const absl::StatusOr<json::Matches> matches = json::find_matches(document, field.path.steps);
-  if (!matches.ok()) return matches.status();
+}  // namespace
+
+absl::Status for_each_matched_value(std::string_view document, const json::Matches& matches,
+                                    const Field& field, VisitText visit) {
   absl::Status status;
-  for (const json::Match& match : *matches) {
+  for (const json::Match& match : matches) {
     const std::string_view value = match.in(document);
     if (field.type == FieldType::kVector) {
       status = visit_vector(value, visit);
-    } else if (matches->size() == 1 && json::kind_of(value) == json::Kind::kArray) {
+    } else if (matches.size() == 1 && json::kind_of(value) == json::Kind::kArray) {
       for (json::Children each(value); status.ok() && each.next();)
         status = visit_scalar(each.value(), field, visit);
     } else {
       status = visit_scalar(value, field, visit);
     }
-    if (!status.ok()) return status;
+    if (!status.ok()) break;
   }
-  return !matches->empty();
+  return status;
 }
-
-}  // namespace
 
 absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
                                     VisitText visit) {
-  if (stored.entry.type() == storage::ValueType::kDocument)
-    return visit_matches(stored.entry.string(), field, visit);
+  if (stored.entry.type() == storage::ValueType::kDocument) {
+    const std::string_view document = stored.entry.string();
+    const absl::StatusOr<json::Matches> matches = json::find_matches(document, field.path.steps);
+    if (!matches.ok()) return matches.status();
+    const absl::Status status = for_each_matched_value(document, *matches, field, visit);
+    if (!status.ok()) return status;
+    return !matches->empty();
+  }
   const auto place = stored.entry.elements(stored.hash_seed).find(field.identifier);
   if (!place.at_end()) visit(place.row().value);
   return !place.at_end();

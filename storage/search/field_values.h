@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "storage/json/matches.h"
 #include "storage/keyspace/entry.h"
 #include "storage/search/definition.h"
 #include "storage/search/words.h"
@@ -24,6 +25,9 @@ struct IndexedValue {
 // False: the key lacks the field. An error: a JSON value has a type that the field does not take.
 absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
                                     VisitText visit);
+// The same for the matches of the field's path.
+absl::Status for_each_matched_value(std::string_view document, const json::Matches& matches,
+                                    const Field& field, VisitText visit);
 
 // "longitude,latitude". Nullopt also for a point that is not on the map.
 [[nodiscard]] std::optional<storage::GeoPoint> parse_point(std::string_view text);

@@ -1,5 +1,5 @@
-// Phrases, slop, and the distances that some scorers use. An index keeps no positions of words: the text of each document that has all
-// the words is read again. Belongs to the node's loop.
+// Phrases, slop, and the distances that some scorers use. An index keeps no positions of words: the
+// text of each document that has all the words is read again. Belongs to the node's loop.
 #pragma once
 
 #include <span>

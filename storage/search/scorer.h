@@ -1,5 +1,5 @@
-// The formulas of the scorers, with an index's sums of one moment. docs/reference/search.md has them
-// in words. Belongs to the node's loop.
+// The formulas of the scorers, with an index's sums of one moment. docs/reference/search.md has
+// them in words. Belongs to the node's loop.
 #pragma once
 
 #include <algorithm>

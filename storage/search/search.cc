@@ -232,7 +232,8 @@ double Search::score_of(const Hit& hit) {
   const bool matters = order_of(page_, request_).by == Order::By::kScore
                            ? last == nullptr || score < 0 || score >= last->score
                            : page_.with_scores;
-  return matters ? score / distance_of_words(hit.document, matcher_->word_parts(), context_) : score;
+  return matters ? score / distance_of_words(hit.document, matcher_->word_parts(), context_)
+                 : score;
 }
 
 void Search::find_sort_key(const Field& field, Result& result) {

@@ -22,7 +22,7 @@ void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
   if (value.kind() == Kind::kText) return reply.bulk(value.text());
   if (value.kind() == Kind::kNumber) return reply.bulk(text_of(value));
   reply.array(value.list().size());
-  for (const search::Value& item : value.list()) reply_aggregated(reply, item);
+  for (const search::Value& item : value.list()) reply_aggregated(reply, item.shown());
 }
 
 // Asks the client's node to confirm the reply that is being written. Null if that node is this one,

@@ -38,7 +38,12 @@ SearchContents::SearchContents(const search::Definition& definition, const searc
   const search::Field* const sort_by = request.page.sort_field;
   if (!request.returned.has_value()) {
     for (const std::string& name : request.distance_names) add_column(name, name);
-    if (sort_by != nullptr) columns_.push_back({sort_by->name, sort_by->identifier, sort_by->path});
+    if (sort_by != nullptr) {
+      columns_.push_back({.name = sort_by->name,
+                          .in_hash = sort_by->identifier,
+                          .path = sort_by->path,
+                          .is_sortable = sort_by->sortable});
+    }
     if (definition.is_on_json()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
     return;
   }
@@ -54,8 +59,8 @@ void SearchContents::add_column(std::string_view source, std::string_view name) 
   if (const auto found = std::ranges::find(distances, source); found != distances.end()) {
     distances_.emplace_back(found - distances.begin(), name);
   } else if (const search::Field* field = definition_.find(source)) {
-    columns_.push_back(
-        {name, field->identifier, field->path, field->type == search::FieldType::kNumeric});
+    columns_.push_back({name, field->identifier, field->path,
+                        field->type == search::FieldType::kNumeric, field->sortable});
   } else if (source == "__key") {
     name_of_key_ = name;
   } else if (!definition_.is_on_json()) {
@@ -124,8 +129,10 @@ size_t SearchContents::reply_of_document(resp::ReplyWriter& reply, std::string_v
   const json::Matches matches = search::find_path_matches(document, column.path, budget_);
   if (matches.empty() || !budget_.may_allocate(2 * matches.front().in(document).size())) return 0;
   reply.bulk(column.name);
-  if (request_.dialect < 3) {
-    reply_as_scalar(reply, matches.front().in(document));
+  const std::string_view first = matches.front().in(document);
+  const bool is_single = matches.size() == 1 && json::kind_of(first) != json::Kind::kArray;
+  if (request_.dialect < 3 || (is_single && column.is_sortable)) {
+    reply_as_scalar(reply, first);
   } else {
     reply.bulk(search::as_json_array(document, matches, budget_));
   }

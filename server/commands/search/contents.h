@@ -28,7 +28,7 @@ class SearchContents {
     std::string_view name;
     std::string_view in_hash;
     json::Path path;
-    bool is_number = false;
+    bool is_number = false, is_sortable = false;
   };
 
   void add_column(std::string_view source, std::string_view name);

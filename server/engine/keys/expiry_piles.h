@@ -1,7 +1,7 @@
 // Postpones a command that would first have to remove a "pile", a large number of expired items:
 // HLEN of a hash with a million expired fields, RANDOMKEY when nearly all keys have expired, a
-// search when many of its keys have. The pile is removed in slices while other clients are served. Belongs to
-// the loop.
+// search when many of its keys have. The pile is removed in slices while other clients are served.
+// Belongs to the loop.
 #pragma once
 
 #include "resp/parser.h"

@@ -164,7 +164,7 @@ bool IndexUpkeep::is_for_leader(const Command& command, const Arguments& argumen
 }
 
 bool IndexUpkeep::needs_leader(const Session& session, const Command& command,
-                                          resp::Arguments arguments) {
+                               resp::Arguments arguments) {
   if (!(command.flags & command_flag::kExec)) return is_for_leader(command, arguments);
   return std::ranges::any_of(session.multi.queued, [this](const QueuedCommand& queued) {
     return is_for_leader(*queued.command, queued.arguments);

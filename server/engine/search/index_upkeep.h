@@ -53,11 +53,11 @@ class IndexUpkeep {
   // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
   [[nodiscard]] bool must_wait_for_build(const Session& session, const Command& command,
                                          resp::Arguments arguments);
-  // True if it opens a cursor, or needs one that this node lacks: cursors are kept at the leader, so
-  // that a client finds them through any node. Also true for FT.INFO: the leader answers for nodes
-  // that are still building, so its progress says whether every node can answer.
+  // True if it opens a cursor, or needs one that this node lacks: cursors are kept at the leader,
+  // so that a client finds them through any node. Also true for FT.INFO: the leader answers for
+  // nodes that are still building, so its progress says whether every node can answer.
   [[nodiscard]] bool needs_leader(const Session& session, const Command& command,
-                                             resp::Arguments arguments);
+                                  resp::Arguments arguments);
   // The same for one command, as inside a script.
   [[nodiscard]] bool needs_leader(const Command& command, resp::Arguments arguments);
   // True if the command, or one of its transaction, names a cursor whose last page another node has

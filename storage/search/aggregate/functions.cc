@@ -105,16 +105,19 @@ Value split_text(const Call& call) {
   };
   const auto separates = set_of(1, ","), is_stripped = set_of(2, " ");
   ValueList parts;
-  for (std::string_view rest = call.text(0); !rest.empty() && call.budget.spend(4);) {
-    std::string_view part(rest.begin(), std::ranges::find_if(rest, std::cref(separates)));
-    rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-    while (!part.empty() && is_stripped(part.front())) part.remove_prefix(1);
-    while (!part.empty() && is_stripped(part.back())) part.remove_suffix(1);
-    if (part.empty()) continue;
-    if (parts.size() == kMaxSplitParts)
-      return fail_with(call.budget,
-                       base::concat("ERR split() is limited to ", kMaxSplitParts, " parts"));
-    parts.push_back(Value::of_text(part));
+  for (const Value& item : items_of(call.arguments[0])) {
+    std::string_view rest = Call{call.function, {&item, 1}, call.budget}.text(0);
+    while (!rest.empty() && call.budget.spend(4)) {
+      std::string_view part(rest.begin(), std::ranges::find_if(rest, std::cref(separates)));
+      rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+      while (!part.empty() && is_stripped(part.front())) part.remove_prefix(1);
+      while (!part.empty() && is_stripped(part.back())) part.remove_suffix(1);
+      if (part.empty()) continue;
+      if (parts.size() == kMaxSplitParts)
+        return fail_with(call.budget,
+                         base::concat("ERR split() is limited to ", kMaxSplitParts, " parts"));
+      parts.push_back(Value::of_text(part));
+    }
   }
   return Value::of_list(std::move(parts));
 }

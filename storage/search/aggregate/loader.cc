@@ -2,16 +2,41 @@
 #include <cmath>
 #include <string>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/text.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
 #include "storage/search/aggregate/stage.h"
+#include "storage/search/field_values.h"
 #include "storage/search/numbers.h"
 #include "storage/search/path_values.h"
 #include "storage/search/unicode.h"
 
 namespace kvorum::search::aggregate {
 namespace {
+
+bool has_type(const Load& load, FieldType type) {
+  return load.field != nullptr && load.field->type == type;
+}
+
+// Redis takes such a field from the index, and not from the key.
+bool is_sortable(const Load& load) { return load.field != nullptr && load.field->sortable; }
+
+bool is_in_lower_case(const Load& load) {
+  return is_sortable(load) && !load.is_named && !load.field->sorts_as_written &&
+         (has_type(load, FieldType::kText) || has_type(load, FieldType::kTag));
+}
+
+// It is missing for the steps, but LOAD still shows what the key has.
+Value of_failed_field(const Load& load, Value stored) {
+  return load.is_named ? Value::of_forms({.seen = {}, .shown = std::move(stored)}) : Value();
+}
+
+Value list_of(Value item) {
+  ValueList list;
+  list.push_back(std::move(item));
+  return Value::of_list(std::move(list));
+}
 
 class Loader final : public Stage {
  public:
@@ -32,6 +57,10 @@ class Loader final : public Stage {
   Value of_hash_field(const Load& load, const IndexedValue& hash);
   Value of_whole_hash(const IndexedValue& hash);
   Value of_path(const Load& load, std::string_view document);
+  Value seen_of_path(const Load& load, std::string_view first);
+  // Nullopt if the field has failed. A list if it has several tags; else missing.
+  std::optional<Value> tags_of(const Load& load, std::string_view document,
+                               const json::Matches& matches);
   Value of_json(std::string_view text);
 
   Value of_text(std::string_view text) {
@@ -64,8 +93,7 @@ Value Loader::value_of(const Load& load, const Match& match) {
       return of_hash_field(load, match.value);
     case Load::Source::kWholeHash:
       return of_whole_hash(match.value);
-    case Load::Source::kFirstOfPath:
-    case Load::Source::kAllOfPath:
+    case Load::Source::kPath:
       return of_path(load, match.value.entry.string());
   }
   return {};
@@ -76,9 +104,11 @@ Value Loader::of_hash_field(const Load& load, const IndexedValue& hash) {
   const auto place = fields.find(load.hash_field);
   if (place.at_end()) return {};
   const std::string_view text = place.row().value;
-  if (const std::optional<Value> number = load.is_number ? of_number(text) : std::nullopt)
-    return *number;
-  if (!load.to_lower_case) return of_text(text);
+  if (has_type(load, FieldType::kNumeric)) {
+    const std::optional<Value> number = of_number(text);
+    return number.has_value() ? *number : of_failed_field(load, of_text(text));
+  }
+  if (!is_in_lower_case(load)) return of_text(text);
   return budget_.may_allocate(text.size()) ? of_text(to_lower(text)) : Value();
 }
 
@@ -95,8 +125,52 @@ Value Loader::of_whole_hash(const IndexedValue& hash) {
 Value Loader::of_path(const Load& load, std::string_view document) {
   const json::Matches matches = find_path_matches(document, load.path, budget_);
   if (matches.empty()) return {};
-  if (load.source == Load::Source::kFirstOfPath) return of_json(matches.front().in(document));
-  return of_text(as_json_array(document, matches, budget_));
+  const std::string_view first = matches.front().in(document);
+  const bool is_array = json::kind_of(first) == json::Kind::kArray;
+  const bool is_single = matches.size() == 1 && !is_array;
+  const Value seen = seen_of_path(load, first);
+  Value shown = seen;
+  if (load.shows_all && !(is_single && is_sortable(load))) {
+    shown = of_text(as_json_array(document, matches, budget_));
+  } else if (is_array && (load.is_named || !is_sortable(load))) {
+    shown = of_text(first);
+  }
+  std::optional<Value> items = tags_of(load, document, matches);
+  if (!items.has_value()) return of_failed_field(load, std::move(shown));
+  if (is_single && !load.shows_all) return seen;
+  // The array of one key would misname a group of all keys with this first number.
+  if (items->is_missing() && !load.shows_all) items = list_of(seen);
+  return Value::of_forms({seen, std::move(shown), *std::move(items)});
+}
+
+// Of an array it is the first element. But up to dialect 2 Redis mostly has the array's text, which
+// is kept unless it is of numbers.
+Value Loader::seen_of_path(const Load& load, std::string_view first) {
+  const bool opens_array = load.shows_all || has_type(load, FieldType::kNumeric) ||
+                           (is_sortable(load) && !load.is_named);
+  if (json::kind_of(first) != json::Kind::kArray || !opens_array) return of_json(first);
+  json::Children elements(first);
+  return elements.next() ? of_json(elements.value()) : Value();
+}
+
+std::optional<Value> Loader::tags_of(const Load& load, std::string_view document,
+                                     const json::Matches& matches) {
+  if (load.field == nullptr) return Value();
+  const bool collects =
+      load.field->type == FieldType::kTag &&
+      (matches.size() > 1 || json::kind_of(matches.front().in(document)) == json::Kind::kArray);
+  absl::flat_hash_set<std::string> known;
+  ValueList tags;
+  const auto add = [&](std::string_view tag) {
+    if (!budget_.spend(4) || !collects || !budget_.may_allocate(4 * tag.size() + 256)) return;
+    if (!known.emplace(tag).second) return;
+    if (!load.shows_all) return tags.push_back(Value::of_text(tag));
+    std::string array = "[";
+    json::append_quoted(array, tag);
+    tags.push_back(Value::of_forms({Value::of_text(tag), Value::of_text(array + "]")}));
+  };
+  if (!for_each_matched_value(document, matches, *load.field, add).ok()) return std::nullopt;
+  return collects ? Value::of_list(std::move(tags)) : Value();
 }
 
 Value Loader::of_json(std::string_view text) {

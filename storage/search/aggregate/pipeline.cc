@@ -27,7 +27,8 @@ Pull Pipeline::advance() {
 
 void Pipeline::visit_row(absl::FunctionRef<void(std::string_view, const Value&)> visit) const {
   for (const aggregate::Column& column : steps_.columns) {
-    if (!row_[column.slot].is_missing()) visit(column.name, row_[column.slot]);
+    const Value& value = row_[column.slot].shown();
+    if (!value.is_missing()) visit(column.name, value);
   }
   if (!steps_.whole_hash.has_value()) return;
   const std::span<const Value> fields = row_[*steps_.whole_hash].list();

@@ -11,12 +11,6 @@ namespace {
 
 constexpr std::string_view kKeyProperty = "__key", kScoreProperty = "__score";
 
-// As in Redis, such a field is in lower case unless LOAD names it.
-bool sorts_in_lower_case(const Field& field) {
-  return field.sortable && !field.sorts_as_written &&
-         (field.type == FieldType::kText || field.type == FieldType::kTag);
-}
-
 }  // namespace
 
 Column* Properties::find(std::string_view name) {
@@ -78,17 +72,7 @@ void Properties::finish(AggregatePlan& plan) {
   Steps& steps = plan.steps;
   if (!is_grouped()) show_what_the_query_gives(plan);
   for (const Wanted& wanted : wanted_) {
-    std::optional<Load> load = load_for(wanted, plan);
-    if (!load.has_value()) continue;
-    steps.loads.push_back(*load);
-    // From dialect 3 on, the steps see the first value of a path, and the reply has all.
-    const auto column = std::ranges::find(columns_, wanted.slot, &Column::slot);
-    if (load->source != Load::Source::kFirstOfPath || plan.request.dialect < 3 || is_grouped() ||
-        column == columns_.end())
-      continue;
-    load->source = Load::Source::kAllOfPath;
-    load->slot = column->slot = row_sizes_.front()++;
-    steps.loads.push_back(*std::move(load));
+    if (std::optional<Load> load = load_for(wanted, plan)) steps.loads.push_back(*std::move(load));
   }
   if (loads_all_ && !is_grouped()) {
     steps.whole_hash = row_sizes_.front()++;
@@ -120,13 +104,15 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
     return Load{kDistance, wanted.slot, static_cast<size_t>(found - distances.begin())};
   if (wanted.source == kScoreProperty && plan.with_scores) return Load{kScore, wanted.slot};
   const bool is_named = !wanted.error_if_unknown.has_value() || loads_all_;
+  const bool shows_all = plan.request.dialect >= 3;
   if (const Field* field = definition_.find(wanted.source)) {
-    return Load{.source = definition_.is_on_json() ? kFirstOfPath : kHashField,
+    return Load{.source = definition_.is_on_json() ? kPath : kHashField,
                 .slot = wanted.slot,
                 .hash_field = field->identifier,
                 .path = field->path,
-                .is_number = field->type == FieldType::kNumeric,
-                .to_lower_case = !is_named && sorts_in_lower_case(*field)};
+                .field = field,
+                .is_named = is_named,
+                .shows_all = shows_all};
   }
   if (wanted.source == kKeyProperty) return Load{kKey, wanted.slot};
   if (!is_named) in_.fail(*wanted.error_if_unknown);
@@ -135,7 +121,8 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
   if (!wanted.source.starts_with('$')) return std::nullopt;
   absl::StatusOr<json::Path> path = parse_field_path(wanted.source);
   if (!path.ok()) return std::nullopt;
-  return Load{.source = kFirstOfPath, .slot = wanted.slot, .path = *std::move(path)};
+  return Load{
+      .source = kPath, .slot = wanted.slot, .path = *std::move(path), .shows_all = shows_all};
 }
 
 }  // namespace kvorum::search::aggregate

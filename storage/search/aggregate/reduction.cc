@@ -36,7 +36,7 @@ void Reduction::add_item(const Reducer& reducer, const Value& item, Run& run) {
              reducer.kind == Reducer::Kind::kToList) {
     count_ += count_value(item, run) ? 1 : 0;
   } else if (item.kind() == Value::Kind::kNumber) {
-    add_number(reducer, item, run);
+    add_number(reducer, item.seen(), run);
   } else if (const std::optional<double> number = number_in(item)) {
     add_number(reducer, Value::of_number(*number), run);
   }

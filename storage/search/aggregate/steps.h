@@ -10,6 +10,7 @@
 
 #include "storage/json/path.h"
 #include "storage/search/aggregate/expression.h"
+#include "storage/search/definition.h"
 
 namespace kvorum::search::aggregate {
 
@@ -21,8 +22,7 @@ struct Load {
     kDistance,
     kHashField,
     kWholeHash,  // a list of names and values in turn
-    kFirstOfPath,
-    kAllOfPath,  // the text of a JSON array
+    kPath,
   };
 
   Source source = Source::kKey;
@@ -30,8 +30,9 @@ struct Load {
   size_t distance = 0;  // its place in Match::distances
   std::string hash_field = {};
   json::Path path = {};
-  bool is_number = false;
-  bool to_lower_case = false;
+  const Field* field = nullptr;  // if the index has one of that name
+  bool is_named = false;         // by LOAD
+  bool shows_all = false;        // all matches of the path, as from dialect 3 on
 };
 
 struct ApplyStep {

@@ -13,10 +13,26 @@ Value Value::of_text(std::string_view text) {
 
 Value Value::of_list(ValueList list) { return Value(std::make_shared<ValueList>(std::move(list))); }
 
+Value Value::of_forms(Forms forms) {
+  return Value(std::make_shared<const Forms>(std::move(forms)));
+}
+
+const Value& Value::shown() const {
+  const auto* const forms = std::get_if<SharedForms>(&content_);
+  return forms == nullptr ? *this : (*forms)->shown;
+}
+
+std::span<const Value> items_of(const Value& value) {
+  const auto* const forms = std::get_if<Value::SharedForms>(&value.content_);
+  const Value& items = forms == nullptr ? value : (*forms)->items;
+  return items.kind() == Value::Kind::kList ? items.list() : std::span(&value, 1);
+}
+
 double Value::number() const {
-  if (const auto* integer = std::get_if<int64_t>(&content_)) return static_cast<double>(*integer);
-  if (const auto* stored = std::get_if<Stored>(&content_)) return stored->number;
-  return std::get<double>(content_);
+  const auto& content = seen().content_;
+  if (const auto* integer = std::get_if<int64_t>(&content)) return static_cast<double>(*integer);
+  if (const auto* stored = std::get_if<Stored>(&content)) return stored->number;
+  return std::get<double>(content);
 }
 
 std::span<const Value> Value::list() const { return std::get<List>(content_)->items_; }
@@ -25,6 +41,10 @@ size_t Value::memory_bytes() const {
   constexpr size_t kSharedBytes = sizeof(Value) + 48;
   if (const auto* text = std::get_if<Text>(&content_)) return kSharedBytes + (*text)->size();
   if (const auto* list = std::get_if<List>(&content_)) return kSharedBytes + (*list)->item_bytes_;
+  if (const auto* forms = std::get_if<SharedForms>(&content_)) {
+    return kSharedBytes + (*forms)->seen.memory_bytes() + (*forms)->shown.memory_bytes() +
+           (*forms)->items.memory_bytes();
+  }
   return sizeof(Value);
 }
 
@@ -36,8 +56,9 @@ bool Value::free_last_item() {
 std::string text_of(const Value& value) {
   if (value.kind() == Value::Kind::kText) return std::string(value.text());
   if (value.kind() != Value::Kind::kNumber) return {};
-  if (const auto* integer = std::get_if<int64_t>(&value.content_)) return std::to_string(*integer);
-  const bool is_computed = std::holds_alternative<double>(value.content_);
+  const auto& content = value.seen().content_;
+  if (const auto* integer = std::get_if<int64_t>(&content)) return std::to_string(*integer);
+  const bool is_computed = std::holds_alternative<double>(content);
   return is_computed ? text_of_computed(value.number()) : text_of_stored(value.number());
 }
 
@@ -56,7 +77,7 @@ std::weak_ordering compare_values(const Value& a, const Value& b) {
       break;
     case Value::Kind::kNumber: {
       const auto exact = [](const Value& value) -> long double {
-        const auto* integer = std::get_if<int64_t>(&value.content_);
+        const auto* integer = std::get_if<int64_t>(&value.seen().content_);
         return integer != nullptr ? static_cast<long double>(*integer) : value.number();
       };
       const long double x = exact(a), y = exact(b);

@@ -16,6 +16,7 @@
 namespace kvorum::search {
 
 class ValueList;
+struct Forms;
 
 class Value {
  public:
@@ -30,25 +31,32 @@ class Value {
   static Value of_stored_integer(int64_t number) { return Value(number); }
   static Value of_text(std::string_view text);
   static Value of_list(ValueList list);
+  // It acts as `forms.seen`, except in shown() and items_of().
+  static Value of_forms(Forms forms);
 
   [[nodiscard]] Kind kind() const {
     constexpr Kind kKinds[] = {Kind::kNull,   Kind::kNull, Kind::kNumber, Kind::kNumber,
                                Kind::kNumber, Kind::kText, Kind::kList};
-    return kKinds[content_.index()];
+    return kKinds[seen().content_.index()];
   }
-  [[nodiscard]] bool is_missing() const { return content_.index() == 0; }
+  [[nodiscard]] bool is_missing() const { return seen().content_.index() == 0; }
   [[nodiscard]] bool is_null() const { return kind() == Kind::kNull; }
 
   // REQUIRES: it is of that kind.
   [[nodiscard]] double number() const;
-  [[nodiscard]] std::string_view text() const { return *std::get<Text>(content_); }
+  [[nodiscard]] std::string_view text() const { return *std::get<Text>(seen().content_); }
   [[nodiscard]] std::span<const Value> list() const;
+
+  // These two have no forms.
+  [[nodiscard]] const Value& seen() const;
+  [[nodiscard]] const Value& shown() const;
 
   // An estimate, which includes what is shared with copies. Takes constant time.
   [[nodiscard]] size_t memory_bytes() const;
   // Frees the last item of a list that has no other owner. False: there is no such item.
   bool free_last_item();
 
+  friend std::span<const Value> items_of(const Value& value);
   friend std::string text_of(const Value& value);
   friend std::weak_ordering compare_values(const Value& a, const Value& b);
 
@@ -58,12 +66,26 @@ class Value {
   };
   using Text = std::shared_ptr<const std::string>;
   using List = std::shared_ptr<ValueList>;
+  using SharedForms = std::shared_ptr<const Forms>;
 
   template <typename Content>
   explicit Value(Content content) : content_(std::in_place_type<Content>, std::move(content)) {}
 
-  std::variant<std::monostate, std::nullptr_t, double, Stored, int64_t, Text, List> content_;
+  std::variant<std::monostate, std::nullptr_t, double, Stored, int64_t, Text, List, SharedForms>
+      content_;
 };
+
+// For a field that is more than one value, such as an array in a document.
+struct Forms {
+  Value seen;        // by expressions and SORTBY; no list
+  Value shown;       // in the reply
+  Value items = {};  // a list for GROUPBY, the reducers and split(); if missing, they take `seen`
+};
+
+inline const Value& Value::seen() const {
+  const auto* const forms = std::get_if<SharedForms>(&content_);
+  return forms == nullptr ? *this : (*forms)->seen;
+}
 
 // A list while it is being made.
 class ValueList {
@@ -88,10 +110,8 @@ class ValueList {
   size_t item_bytes_ = 0;
 };
 
-// The items of a list, or else the value itself.
-[[nodiscard]] inline std::span<const Value> items_of(const Value& value) {
-  return value.kind() == Value::Kind::kList ? value.list() : std::span(&value, 1);
-}
+// The items of a list or of forms, or else the value itself.
+[[nodiscard]] std::span<const Value> items_of(const Value& value);
 
 // A number or a text, as a reply has it. Empty for the other kinds.
 [[nodiscard]] std::string text_of(const Value& value);

@@ -332,6 +332,7 @@ end)""", [
     form(f"FT.CREATE new{{i}} {SCHEMA}", times=3),
     form("FT.DROPINDEX i DD", modes=("alone", "script"), times=1),  # its record names every key
     removal("FT._DROPINDEXIFX i", modes=("alone",)),
+    removal("FT.DROP i KEEPDOCS", modes=("alone",)),
 ], tiny=[
     form("FT.CREATE new{i} PREFIX 1 other SCHEMA", WIDE_SCHEMA, times=40),
     form(f"FT._CREATEIFNX n{{index}} PREFIX 1 other {SCHEMA}", times=900),

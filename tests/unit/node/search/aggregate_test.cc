@@ -255,6 +255,50 @@ FT.AGGREGATE no_dot @t:{b} LOAD 3 $n AS n -> *2 :1 *2 n 9007199254740993)");
                   .ends_with("*2\r\n$1\r\n$\r\n" + run({"JSON.GET", "d1"})));
 }
 
+TEST_F(Aggregates, EveryTagOfADocumentIsCounted) {
+  check(R"(JSON.SET d1 $ {"t":["red","steel","red"]} -> +OK
+JSON.SET d2 $ {"t":["steel"]} -> +OK)");
+  for (const char* path : {"$.t", "$.t[*]"}) {
+    for (const char* sortable : {"", " SORTABLE"}) {
+      SCOPED_TRACE(base::concat(path, sortable));
+      check(base::concat("FT.CREATE j ON JSON SCHEMA ", path, " AS t TAG", sortable, " -> +OK"));
+      check(R"(FT.AGGREGATE j * GROUPBY 1 @t REDUCE COUNT 0 AS n
+... -> *3 :2 *4 t red n 1 *4 t steel n 2
+FT.AGGREGATE j * LOAD 1 @t APPLY split(@t) AS u GROUPBY 1 @u REDUCE COUNT 0 AS n
+... -> *3 :2 *4 u red n 1 *4 u steel n 2
+FT.AGGREGATE j * GROUPBY 1 @t REDUCE COUNT 0 AS n DIALECT 3
+... -> *3 :2 *4 t ["red"] n 1 *4 t ["steel"] n 2
+FT.AGGREGATE j * GROUPBY 0 REDUCE TOLIST 1 @t AS all -> *2 :1 *2 all *2 red steel
+FT.DROPINDEX j -> +OK)");
+    }
+  }
+}
+
+TEST_F(Aggregates, ArraysOfNumbersCountByTheirFirstAndDialect3ShowsThemWhole) {
+  check(
+      R"(FT.CREATE j ON JSON SCHEMA $.n AS n NUMERIC $.p AS p NUMERIC SORTABLE $.w AS w TEXT -> +OK
+JSON.SET d1 $ {"n":[10,2],"p":2.5,"w":"Tea"} -> +OK
+JSON.SET d2 $ {"n":[5,1],"p":[3],"w":"Tea"} -> +OK
+FT.SEARCH j * RETURN 1 p DIALECT 3 -> *5 :2 d1 *2 p 2.5 d2 *2 p [[3]]
+FT.AGGREGATE j * LOAD 1 @p DIALECT 3 -> *3 :2 *2 p 2.5 *2 p [[3]]
+FT.AGGREGATE j * SORTBY 1 @n DIALECT 3 -> *3 :2 *2 n [[5,1]] *2 n [[10,2]]
+FT.AGGREGATE j * SORTBY 1 @n -> *3 :2 *2 n [5,1] *2 n [10,2]
+FT.AGGREGATE j * GROUPBY 1 @n -> *3 :2 *2 n 5 *2 n 10
+FT.AGGREGATE j * GROUPBY 1 @w REDUCE SUM 1 @n AS s REDUCE MAX 1 @n AS m DIALECT 3
+... -> *2 :1 *6 w ["Tea"] s 15 m 10
+FT.AGGREGATE j * GROUPBY 1 @w REDUCE SUM 1 @n AS s -> *2 :1 *4 w Tea s 15)");
+}
+
+TEST_F(Aggregates, AFailedFieldIsMissingForTheStepsButLoadShowsIt) {
+  check(R"(HSET k3 n ten -> :0
+FT.AGGREGATE i @t:{a} LOAD 1 @n APPLY exists(@n) AS e -> *3 :2 *4 n 3 e 1 *4 n ten e 0
+FT.AGGREGATE i * FILTER exists(@n)&&@n>2 -> *2 :1 *2 n 3
+FT.CREATE j ON JSON SCHEMA $.n AS n NUMERIC -> +OK
+JSON.SET d1 $ {"n":"16.5"} -> +OK
+JSON.SET d2 $ {"n":1} -> +OK
+FT.AGGREGATE j * GROUPBY 0 REDUCE SUM 1 @n AS s REDUCE COUNT 0 AS c -> *2 :1 *4 s 1 c 2)");
+}
+
 // So many keys that each stage pauses often.
 TEST_F(Aggregates, ManyRandomKeysAgreeWithAModel) {
   run({"DEL", "k1", "k2", "k3", "k4"});

@@ -245,7 +245,8 @@ TEST_F(SearchCommands, AValueOfTheWrongTypeCountsAsMissingUntilItIsMended) {
   check("HSET a g nowhere -> :1");
   EXPECT_EQ(info("hash_indexing_failures"), "1");
   EXPECT_THAT(ask("FT.INFO i"),
-              testing::ContainsRegex("attribute .t [^:]*:0 .*attribute .n [^:]*:1 .*attribute .g [^:]*:1 "));
+              testing::ContainsRegex(
+                  "attribute .t [^:]*:0 .*attribute .n [^:]*:1 .*attribute .g [^:]*:1 "));
   check("HSET a n 1 g 1,1 -> :0");
   EXPECT_EQ(find("@n:[1 1] @g:[1 1 1 km]"), "a");
   EXPECT_EQ(info("hash_indexing_failures"), "0");
