@@ -34,28 +34,47 @@ GraphWalk::GraphWalk(const VectorColumn& column, const VectorQuery& query, uint6
       generation_(column.generation()),
       breadth_(breadth_of(query)),
       // Give up when a scan would have been cheaper. The cap keeps a rehash of seen_ short.
-      most_nodes_(std::min({passing, column.store().documents().size(), uint64_t{1} << 18})) {}
+      most_nodes_(std::min({passing, column.store().documents().size(), uint64_t{1} << 18})),
+      farthest_copies_(EqualVectors(column.store().field()).widen(query.radius.value_or(0))) {}
 
 GraphWalk::Outcome GraphWalk::run(Offer offer, QueryBudget& budget) {
   if (column_.linked() == nullptr || column_.generation() != generation_) return Outcome::kGivenUp;
   const VectorGraph::Reader graph(*column_.linked()->graph);
-  if (seen_.empty()) {
+  if (!has_followed_links_) {
+    const Outcome outcome = follow_links(graph, offer, budget);
+    if (outcome != Outcome::kDone) return outcome;
+    has_followed_links_ = true;
+  }
+  return take_copies(graph, offer, budget);
+}
+
+GraphWalk::Outcome GraphWalk::follow_links(const VectorGraph::Reader& graph, Offer offer,
+                                           QueryBudget& budget) {
+  const VectorGraph::Extent& extent = column_.linked()->extent;
+  if (seen_.empty() && extent.entry != kNoNode) {
     const Step first = descend(graph, budget);
     seen_.reserve(1024);
     seen_.insert(first.second);
-    visit(first, graph, offer);
+    visit(first, graph, offer, budget);
   }
   while (!open_.empty() && open_.top().first <= reach()) {
-    if (seen_.size() > most_nodes_) return Outcome::kGivenUp;
+    if (costs_more_than_scan()) return Outcome::kGivenUp;
     const NodeNumber from = open_.top().second;
     open_.pop();
     measure_links(from, 0, graph, budget);
     std::ranges::sort(measured_);  // so that fewer are offered
-    for (const Step& step : measured_) visit(step, graph, offer);
+    for (const Step& step : measured_) visit(step, graph, offer, budget);
     if (budget.must_pause()) return Outcome::kPause;
   }
-  // Too few pass, or parts of the graph cannot be reached, as among many equal vectors.
-  return nearest_.size() < breadth_ ? Outcome::kGivenUp : Outcome::kDone;
+  // Too few pass, and a part of the graph cannot be reached.
+  if (nearest_.size() < breadth_ && seen_.size() < extent.distinct_nodes) return Outcome::kGivenUp;
+  if (extent.first_zeros != kNoNode) {
+    const char* const zeros = graph.node(extent.first_zeros).vector;
+    const double distance = column_.store().distance(query_.vector.data(), zeros, zeros);
+    visit({distance, extent.first_zeros}, graph, offer, budget);
+  }
+  while (nearest_.size() > query_.count) nearest_.pop();
+  return Outcome::kDone;
 }
 
 GraphWalk::Step GraphWalk::descend(const VectorGraph::Reader& graph, QueryBudget& budget) {
@@ -92,23 +111,75 @@ void GraphWalk::measure_links(NodeNumber from, int level, const VectorGraph::Rea
   budget.spend(32 + measured_.size() * (8 + VectorStore::steps_for(store.vector_bytes())));
 }
 
-void GraphWalk::visit(Step step, const VectorGraph::Reader& graph, Offer offer) {
+void GraphWalk::visit(Step step, const VectorGraph::Reader& graph, Offer offer,
+                      QueryBudget& budget) {
   if (nearest_.size() == breadth_ && step.first >= nearest_.top().first &&
       (!query_.is_range() || step.first > reach())) {
     return;
   }
   open_.push(step);
-  const VectorGraph::Node node = graph.node(step.second);
-  const bool is_alive = column_.linked()->dead_nodes == 0 || column_.is_alive(node);
-  if (!is_alive || !offer(node.document)) return;
-  nearest_.emplace(step.first, node.document);
+  NodeNumber last = step.second;
+  const VectorGraph::Node node = graph.node(last);
+  std::optional<DocumentNumber> counted;
+  if (is_alive(node) && offer(node.document)) counted = node.document;
+  if (node.next_copy != kNoNode) {
+    // A copy may count in its place. Only a few are tried, as the walk may find nearer nodes.
+    constexpr int kMostTries = 32;
+    for (int tries = 0; tries < kMostTries && !counted.has_value() && !budget.must_pause() &&
+                        graph.node(last).next_copy != kNoNode;
+         ++tries) {
+      counted = offer_next_copy(last, graph, offer, budget);
+    }
+    with_copies_.emplace(step.first, last);
+  }
+  if (!counted.has_value()) return;
+  nearest_.emplace(step.first, *counted);
   if (nearest_.size() > breadth_) nearest_.pop();
 }
 
-void GraphWalk::take_nearest(DocumentSet& documents) {
-  for (; !nearest_.empty(); nearest_.pop()) {
-    if (nearest_.size() <= query_.count) documents.add(nearest_.top().second);
+GraphWalk::Outcome GraphWalk::take_copies(const VectorGraph::Reader& graph, Offer offer,
+                                          QueryBudget& budget) {
+  while (!with_copies_.empty() && needs_copies_at(with_copies_.top().first)) {
+    if (costs_more_than_scan()) return Outcome::kGivenUp;
+    auto [distance, last] = with_copies_.top();
+    with_copies_.pop();
+    if (graph.node(last).next_copy == kNoNode) continue;
+    const std::optional<DocumentNumber> counted = offer_next_copy(last, graph, offer, budget);
+    with_copies_.emplace(distance, last);
+    if (counted.has_value()) nearest_.emplace(distance, *counted);
+    if (nearest_.size() > query_.count) nearest_.pop();
+    if (budget.must_pause()) return Outcome::kPause;
   }
+  return Outcome::kDone;
+}
+
+std::optional<DocumentNumber> GraphWalk::offer_next_copy(NodeNumber& last,
+                                                         const VectorGraph::Reader& graph,
+                                                         Offer offer, QueryBudget& budget) {
+  budget.spend(kStepsPerLookup);
+  const NodeNumber next = graph.node(last).next_copy;
+  const VectorGraph::Node copy = graph.node(next);
+  if (!is_alive(copy)) {
+    graph.drop_next_copy(last);
+    return std::nullopt;
+  }
+  last = next;
+  ++offered_copies_;
+  if (!offer(copy.document)) return std::nullopt;
+  return copy.document;
+}
+
+bool GraphWalk::needs_copies_at(double distance) const {
+  if (query_.is_range()) return distance <= farthest_copies_;
+  return nearest_.size() < query_.count || (!nearest_.empty() && distance < nearest_.top().first);
+}
+
+bool GraphWalk::is_alive(const VectorGraph::Node& node) const {
+  return column_.linked()->dead_nodes == 0 || column_.is_alive(node);
+}
+
+void GraphWalk::take_nearest(DocumentSet& documents) {
+  for (; !nearest_.empty(); nearest_.pop()) documents.add(nearest_.top().second);
 }
 
 double GraphWalk::reach() const {

@@ -1,9 +1,13 @@
 // Finds the documents near a vector in a column's graph, nearest nodes first. It is our own loop
 // over hnswlib's links, as the library's search can neither pause nor filter. The column may change
 // during a pause. Belongs to the node's loop.
+//
+// A node and its copies take one place among the nearest while it follows links, or many equal
+// vectors would end the walk early. Afterwards it takes as many of the copies as the query needs.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <queue>
 #include <utility>
 #include <vector>
@@ -45,16 +49,32 @@ class GraphWalk {
   void measure_links(NodeNumber from, int level, const VectorGraph::Reader& graph,
                      QueryBudget& budget);
   Step descend(const VectorGraph::Reader& graph, QueryBudget& budget);
-  void visit(Step step, const VectorGraph::Reader& graph, Offer offer);
+  Outcome follow_links(const VectorGraph::Reader& graph, Offer offer, QueryBudget& budget);
+  void visit(Step step, const VectorGraph::Reader& graph, Offer offer, QueryBudget& budget);
+  Outcome take_copies(const VectorGraph::Reader& graph, Offer offer, QueryBudget& budget);
+  // Moves `last` on to its next copy, and offers that. A dead one is dropped from the list instead.
+  // Returns the document if it counts. REQUIRES: there is a next copy.
+  std::optional<DocumentNumber> offer_next_copy(NodeNumber& last, const VectorGraph::Reader& graph,
+                                                Offer offer, QueryBudget& budget);
+  [[nodiscard]] bool needs_copies_at(double distance) const;
+  [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
+  [[nodiscard]] bool costs_more_than_scan() const {
+    return seen_.size() + offered_copies_ > most_nodes_;
+  }
   // Nodes beyond this are of no interest.
   [[nodiscard]] double reach() const;
 
   const VectorColumn& column_;
   const VectorQuery& query_;
   const uint64_t generation_, breadth_, most_nodes_;
+  const double farthest_copies_;  // that a range may have
   absl::flat_hash_set<NodeNumber> seen_;
   std::priority_queue<Step, std::vector<Step>, std::greater<>> open_;
   std::priority_queue<std::pair<double, DocumentNumber>> nearest_;  // at most breadth_
+  // For each visited node with copies that were not offered yet: the last one that was.
+  std::priority_queue<Step, std::vector<Step>, std::greater<>> with_copies_;
+  uint64_t offered_copies_ = 0;
+  bool has_followed_links_ = false;
   std::vector<Step> measured_;
   std::vector<const char*> vectors_;  // of measured_
 };

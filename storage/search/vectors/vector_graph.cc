@@ -1,13 +1,22 @@
 #include "storage/search/vectors/vector_graph.h"
 
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
 #include <cstring>
+#include <queue>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
 
 #define NO_MANUAL_VECTORIZATION  // the distances are ours
 #include <hnswlib/hnswlib.h>
 
 namespace kvorum::search {
 
-// To hnswlib, the vector of an element is a Node.
+// To hnswlib, the vector of an element is a Node. add() takes the steps of its addPoint(), which
+// cannot stop between finding a node's neighbours and linking it to them.
 class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
  public:
   Library(VectorGraph& graph, size_t capacity)
@@ -19,7 +28,31 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
     return node;
   }
 
+  Node node(NodeNumber number) const { return node_at(hnsw.getDataByInternalId(number)); }
+  std::span<const NodeNumber> links(NodeNumber number, int level) const {
+    hnswlib::linklistsizeint* const list = hnsw.get_linklist_at_level(number, level);
+    return {list + 1, hnsw.getListCount(list)};
+  }
+  Extent extent() const {
+    return {hnsw.cur_element_count, distinct_nodes_, hnsw.enterpoint_node_, hnsw.maxlevel_,
+            first_zeros_};
+  }
+
+  void add(const Node& added);
+  void set_next_copy(NodeNumber number, NodeNumber next);
+
  private:
+  using Hnsw = hnswlib::HierarchicalNSW<float>;
+  using Neighbour = std::pair<float, NodeNumber>;  // with its distance
+  using Neighbours = std::priority_queue<Neighbour, std::vector<Neighbour>, Hnsw::CompareByFirst>;
+
+  NodeNumber append(const Node& added);
+  void add_copy(NodeNumber original, NodeNumber copy);
+  // For each level from 0 up to `top_level`, as far as the graph has it.
+  std::vector<Neighbours> find_neighbours(const Node& added, int top_level);
+  NodeNumber find_equal(const Node& added, Neighbours neighbours);
+  void connect(NodeNumber number, int top_level, std::vector<Neighbours>& by_level);
+
   size_t get_data_size() override { return sizeof(Node); }
   void* get_dist_func_param() override { return &graph_; }
   hnswlib::DISTFUNC<float> get_dist_func() override {
@@ -30,13 +63,108 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
   }
 
   VectorGraph& graph_;
+  size_t distinct_nodes_ = 0;
+  NodeNumber first_zeros_ = kNoNode;
 
  public:
-  hnswlib::HierarchicalNSW<float> hnsw;
+  Hnsw hnsw;
 };
 
+void VectorGraph::Library::add(const Node& added) {
+  const NodeNumber number = append(added);
+  if (graph_.equal_.is_zero(added.vector)) {
+    if (first_zeros_ != kNoNode) return add_copy(first_zeros_, number);
+    first_zeros_ = number;
+    return;
+  }
+  const int top_level = hnsw.getRandomLevel(hnsw.mult_);
+  std::vector<Neighbours> by_level = find_neighbours(added, top_level);
+  const NodeNumber original = by_level.empty() ? kNoNode : find_equal(added, by_level.front());
+  if (original != kNoNode) return add_copy(original, number);
+  connect(number, top_level, by_level);
+}
+
+NodeNumber VectorGraph::Library::append(const Node& added) {
+  const size_t count = hnsw.cur_element_count++;
+  CHECK_LT(count, hnsw.max_elements_);
+  CHECK_EQ(added.next_copy, kNoNode);
+  const auto number = static_cast<NodeNumber>(count);
+  std::memset(hnsw.get_linklist0(number), 0, hnsw.size_links_level0_);
+  std::memcpy(hnsw.getDataByInternalId(number), &added, sizeof(added));
+  hnsw.element_levels_[number] = 0;
+  return number;
+}
+
+void VectorGraph::Library::add_copy(NodeNumber original, NodeNumber copy) {
+  CHECK_LT(original, copy);
+  set_next_copy(copy, node(original).next_copy);
+  set_next_copy(original, copy);
+}
+
+void VectorGraph::Library::set_next_copy(NodeNumber number, NodeNumber next) {
+  Node changed = node(number);
+  changed.next_copy = next;
+  std::memcpy(hnsw.getDataByInternalId(number), &changed, sizeof(changed));
+}
+
+std::vector<VectorGraph::Library::Neighbours> VectorGraph::Library::find_neighbours(
+    const Node& added, int top_level) {
+  if (distinct_nodes_ == 0) return {};
+  const NodeNumber entry = hnsw.enterpoint_node_;
+  Neighbour nearest{graph_.distance_for_linker(added, node(entry)), entry};
+  int level = hnsw.maxlevel_;
+  while (level > top_level) {
+    const NodeNumber from = nearest.second;
+    for (const NodeNumber each : links(from, level)) {
+      const float distance = graph_.distance_for_linker(added, node(each));
+      if (distance < nearest.first) nearest = {distance, each};
+    }
+    if (nearest.second == from) --level;
+  }
+  std::vector<Neighbours> by_level(static_cast<size_t>(level) + 1);
+  for (; level > 0; --level) {
+    Neighbours found = hnsw.searchBaseLayer(nearest.second, &added, level);
+    by_level[static_cast<size_t>(level)] = found;
+    for (; !found.empty(); found.pop()) nearest = found.top();
+  }
+  by_level.front() = hnsw.searchBaseLayer(nearest.second, &added, 0);
+  return by_level;
+}
+
+// An equal vector is as far away as the vector is from itself. By IP, others can be nearer.
+NodeNumber VectorGraph::Library::find_equal(const Node& added, Neighbours neighbours) {
+  const float own_distance = graph_.distance_for_linker(added, added);
+  NodeNumber equal = kNoNode;
+  for (; !neighbours.empty(); neighbours.pop()) {
+    const auto [distance, number] = neighbours.top();
+    if (std::abs(distance - own_distance) <= 0x1p-20F && graph_.may_read_vectors() &&
+        graph_.equal_.are_equal(added.vector, node(number).vector)) {
+      equal = number;
+    }
+  }
+  return equal;
+}
+
+void VectorGraph::Library::connect(NodeNumber number, int top_level,
+                                   std::vector<Neighbours>& by_level) {
+  if (top_level > 0) {
+    // hnswlib frees it.
+    void* const lists = std::calloc(static_cast<size_t>(top_level), hnsw.size_links_per_element_);
+    CHECK(lists != nullptr);
+    hnsw.linkLists_[number] = static_cast<char*>(lists);
+    hnsw.element_levels_[number] = top_level;
+  }
+  const Node added = node(number);
+  for (size_t level = 0; level < by_level.size(); ++level)
+    hnsw.mutuallyConnectNewElement(&added, number, by_level[level], static_cast<int>(level), false);
+  ++distinct_nodes_;
+  if (top_level <= hnsw.maxlevel_) return;
+  hnsw.enterpoint_node_ = number;
+  hnsw.maxlevel_ = top_level;
+}
+
 VectorGraph::VectorGraph(const VectorField& field)
-    : field_(field), distance_(distance_function(field)) {}
+    : field_(field), distance_(distance_function(field)), equal_(field) {}
 
 VectorGraph::~VectorGraph() = default;
 
@@ -48,24 +176,24 @@ void VectorGraph::grow(size_t capacity) {
 void VectorGraph::link(std::span<const Node> nodes) {
   linker_lock_.lock();
   for (const Node& node : nodes) {
-    if (abandoned_) break;
-    library_->hnsw.addPoint(&node, library_->hnsw.cur_element_count);
-    library_->hnsw.label_lookup_.clear();  // it is not needed, and would stall when it grows
+    if (!may_read_vectors()) break;
+    library_->add(node);
   }
   linker_lock_.unlock();
 }
 
-float VectorGraph::distance_for_linker(const Node& a, const Node& b) {
+bool VectorGraph::may_read_vectors() {
   reader_left_.wait(linker_lock_, [this] { return !has_reader_; });
-  if (abandoned_) return 0;
+  return !abandoned_;
+}
+
+float VectorGraph::distance_for_linker(const Node& a, const Node& b) {
+  if (!may_read_vectors()) return 0;
   return static_cast<float>(
       std::clamp(distance_(a.vector, b.vector, field_.dimensions, b.vector), -0x1p127, 0x1p127));
 }
 
-VectorGraph::Extent VectorGraph::extent() const {
-  const hnswlib::HierarchicalNSW<float>& hnsw = library_->hnsw;
-  return {hnsw.cur_element_count, hnsw.enterpoint_node_, hnsw.maxlevel_};
-}
+VectorGraph::Extent VectorGraph::extent() const { return library_->extent(); }
 
 void VectorGraph::abandon() {
   const Reader reader(*this);
@@ -91,13 +219,17 @@ VectorGraph::Reader::~Reader() {
 }
 
 VectorGraph::Node VectorGraph::Reader::node(NodeNumber number) const {
-  return Library::node_at(graph_.library_->hnsw.getDataByInternalId(number));
+  return graph_.library_->node(number);
 }
 
 std::span<const NodeNumber> VectorGraph::Reader::links(NodeNumber number, int level) const {
-  const hnswlib::HierarchicalNSW<float>& hnsw = graph_.library_->hnsw;
-  hnswlib::linklistsizeint* const list = hnsw.get_linklist_at_level(number, level);
-  return {list + 1, hnsw.getListCount(list)};
+  return graph_.library_->links(number, level);
+}
+
+void VectorGraph::Reader::drop_next_copy(NodeNumber number) const {
+  const NodeNumber dropped = node(number).next_copy;
+  CHECK_NE(dropped, kNoNode);
+  graph_.library_->set_next_copy(number, node(dropped).next_copy);
 }
 
 }  // namespace kvorum::search

@@ -1,6 +1,12 @@
 // An HNSW graph, which hnswlib builds on a background thread, the *linker*. Its nodes point to
 // vectors that others own, and are never removed. Nodes are numbered in the order of their linking.
 //
+// Equal vectors would use up their links on each other, and trap every walk that meets them. So
+// only the first of them gets links. The others are its *copies*: nodes without links, in a list
+// that begins at it. No vector of zeros gets links, and the first one begins the list of the
+// others. By L2 it can be every vector's nearest, and hnswlib would then link each of them to it
+// alone.
+//
 // The loop may read the graph at any time. The linker holds a lock, but hands it over before it
 // computes a distance, when no list of links is half written. So a reader waits for microseconds.
 #pragma once
@@ -15,22 +21,27 @@
 
 #include "storage/search/extract.h"
 #include "storage/search/vectors/distance.h"
+#include "storage/search/vectors/equal_vectors.h"
 
 namespace kvorum::search {
 
 using NodeNumber = uint32_t;
+inline constexpr NodeNumber kNoNode = UINT32_MAX;
 
 class VectorGraph {
  public:
   struct Node {
     const char* vector = nullptr;
     DocumentNumber document = 0;
+    NodeNumber next_copy = kNoNode;
   };
   // The graph after a link(). Nodes that come later may not have all their links yet.
   struct Extent {
     size_t nodes = 0;
-    NodeNumber entry = 0;
+    size_t distinct_nodes = 0;   // neither copies nor zeros
+    NodeNumber entry = kNoNode;  // none if all are zeros
     int top_level = 0;
+    NodeNumber first_zeros = kNoNode;
   };
 
   explicit VectorGraph(const VectorField& field);
@@ -62,6 +73,9 @@ class VectorGraph {
 
     [[nodiscard]] Node node(NodeNumber number) const;
     [[nodiscard]] std::span<const NodeNumber> links(NodeNumber number, int level) const;
+    // Takes the node's next copy out of the list. A walk that has paused at that copy can go on
+    // from it. REQUIRES: there is one, and it is dead.
+    void drop_next_copy(NodeNumber number) const;
 
    private:
     VectorGraph& graph_;
@@ -70,10 +84,13 @@ class VectorGraph {
  private:
   class Library;
 
+  // Lets readers go first. False: the graph is abandoned.
+  bool may_read_vectors();
   float distance_for_linker(const Node& a, const Node& b);
 
   const VectorField field_;
   const DistanceFunction distance_;
+  const EqualVectors equal_;
   std::unique_ptr<Library> library_;  // made by the first grow()
   std::mutex mutex_;
   std::unique_lock<std::mutex> linker_lock_{mutex_, std::defer_lock};

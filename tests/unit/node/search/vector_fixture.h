@@ -36,9 +36,10 @@ class VectorFixture : public SearchFixture {
                        " 6 TYPE FLOAT32 DIM ", kDimensions, " DISTANCE_METRIC L2 -> +OK"));
   }
   // Without letting the linker work.
-  void write(uint64_t number) {
+  void write(uint64_t number) { write(number, draw_vector()); }
+  void write(uint64_t number, const Vector& vector) {
     constexpr const char* kWords[] = {"red oak", "oak red", "walks", "walking tall", "red wall"};
-    const Vector& vector = vectors_[number] = draw_vector();
+    vectors_[number] = vector;
     execute(*client, {"HSET", base::concat("k", number), "v", bytes_of(vector), "n",
                       std::to_string(number % 100), "t", base::concat("t", random_.below(700)), "w",
                       random_.pick(kWords)});
