@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/engine/dispatch/call_accounting.h"
 #include "server/engine/dispatch/late_read.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
@@ -22,13 +21,10 @@ void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job
     job->work(nullptr);
   }
   if (job->is_done()) return job->reply_or_fail(context);
+  const int64_t first_us = job->worked_us();
   answer_late(context, {.is_ready = [job] { return job->is_done(); },
-                        .reply =
-                            [job, counted_us = job->worked_us()](CommandContext& later) {
-                              const int64_t worked_us = job->worked_us();
-                              job->reply_or_fail(later);
-                              account_for_late_work(later, worked_us, worked_us - counted_us);
-                            }});
+                        .reply = [job](CommandContext& later) { job->reply_or_fail(later); },
+                        .later_us = [job, first_us] { return job->worked_us() - first_us; }});
 }
 
 void QueryJob::reply_or_fail(CommandContext& context) {

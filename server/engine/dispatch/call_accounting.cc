@@ -1,5 +1,6 @@
 #include "server/engine/dispatch/call_accounting.h"
 
+#include <optional>
 #include <utility>
 
 #include "server/engine/command/named_keys.h"
@@ -78,7 +79,12 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
   Node& node = context.node;
   Session& session = context.session;
   session.activity.uncounted_command = session.waits_for != nullptr;
-  if (!session.activity.uncounted_command) ++session.activity.commands_processed;
+  if (!session.activity.uncounted_command) {
+    ++session.activity.commands_processed;
+  } else if (session.waits_for->handler_us.has_value()) {
+    session.waits_for->handler_us = duration_us;
+    return;
+  }
   if (session.proxy.call_report == nullptr) {
     count_own_call(context, duration_us, reply);
   } else {
@@ -98,16 +104,11 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
     sample_latency(node.latency(), node.clock(), context.command, duration_us);
 }
 
-void account_for_late_work(const CommandContext& context, int64_t total_us, int64_t later_us) {
-  Statistics& statistics = context.node.statistics();
-  statistics.commands_us += static_cast<uint64_t>(later_us);
-  log_command(context, Measure::kMicroseconds, static_cast<uint64_t>(total_us));
-  CommandStatistics& figures = statistics.commands[&context.command];
-  figures.microseconds += static_cast<uint64_t>(later_us);
-  if (const std::string_view reply = context.session.output.unsealed(); reply.starts_with('-')) {
-    ++figures.failed_calls;
-    statistics.count_error(reply);
-  }
+void account_for_late_read(const CommandContext& context, int64_t later_us) {
+  context.node.statistics().commands_us += static_cast<uint64_t>(later_us);
+  Session& session = context.session;
+  const int64_t handler_us = std::exchange(session.waits_for->handler_us, std::nullopt).value_or(0);
+  account_for_call(context, handler_us + later_us, session.output.unsealed());
 }
 
 void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,

@@ -22,9 +22,9 @@ inline void note_last_command(Statistics& statistics, Session& session, const Co
 
 // A handler has run, also inside a transaction or a script, and has written `reply`.
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply);
-// A command that was counted when it began (late_read.h) has written its reply. It has worked for
-// `total_us`, and for `later_us` of that since then.
-void account_for_late_work(const CommandContext& context, int64_t total_us, int64_t later_us);
+// A late read (late_read.h) has ended, and has written its reply if it has one. It has worked for
+// `later_us` since its handler returned.
+void account_for_late_read(const CommandContext& context, int64_t later_us);
 // `reply` is the error. `command` is null if there is no such command.
 void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
                          std::string_view reply);

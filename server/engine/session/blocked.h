@@ -34,6 +34,8 @@ struct Blocked {
   // The gate that a reply would have got at once (late_read.h). A wait for keys has it
   // only until WaitingSessions::confirm() finds it open.
   std::optional<Gate> read_gate;
+  // Set for a late read, which is counted when it ends: how long its handler has run.
+  std::optional<int64_t> handler_us;
   // Writes the reply of a wait that timed out.
   std::function<void(Session&)> on_timeout;
 

@@ -129,6 +129,25 @@ TEST_F(LongSearch, ItEndsWithItsClient) {
   EXPECT_FALSE(node->index_upkeep().tick_wanted());
 }
 
+TEST_F(LongSearch, ItIsCountedOnceWithTheTimeOfAllSlices) {
+  prepare("FLAT");
+  set_option("slowlog-log-slower-than", "5000");
+  for (const char* command : {"FT.SEARCH", "FT.AGGREGATE"}) {
+    run({"CONFIG", "RESETSTAT"});
+    run({"SLOWLOG", "RESET"});
+    execute(*reader_,
+            with_vector(command, "*", command[3] == 'S' ? "SORTBY t" : "SORTBY 1 @t MAX 10"));
+    ASSERT_NE(reader_->waits_for, nullptr);
+    const CommandStatistics& figures = *reader_->activity.last_statistics;
+    EXPECT_TRUE(late_reply(*reader_).starts_with('*'));
+    EXPECT_EQ(figures.calls, 1u);
+    EXPECT_GT(figures.microseconds, 5000u);
+    EXPECT_EQ(figures.latency.total(), 1u);
+    EXPECT_GE(figures.latency.percentile_us(50), static_cast<int64_t>(figures.microseconds));
+    EXPECT_EQ(run({"SLOWLOG", "LEN"}), ":1\r\n");
+  }
+}
+
 TEST_F(LongSearch, OnlyItsOwnWorkCountsForItsTimeout) {
   prepare("FLAT");
   execute(*reader_, with_vector("FT.SEARCH", "*", "SORTBY t TIMEOUT 5"));
