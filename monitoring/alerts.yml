@@ -131,6 +131,21 @@ groups:
         annotations:
           summary: "A search index does not fit into the memory of {{ $labels.instance }}"
 
+      # Every node has the same keys, so there is one alert for the cluster.
+      - alert: KvorumKeysNotIndexed
+        expr: max by (job) (kvorum_search_failed_keys) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Searches in {{ $labels.job }} miss {{ $value }} keys that failed to index; FT.INFO has the reason"
+
+      - alert: KvorumIndexBuildSlow
+        expr: kvorum_search_indexes{state="building"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been building search indexes for 30 minutes"
+
       - alert: KvorumShardsDiffer
         expr: kvorum_alarm{alarm="shards_differ"} == 1
         for: 30m

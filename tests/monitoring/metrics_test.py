@@ -90,6 +90,20 @@ class Standalone(unittest.TestCase):
         for path in ("/metrics", "/status.json"):
             self.assertNotIn(SECRET, node.get(path)[1])
 
+    def test_search_indexes_are_counted_but_not_named(self):
+        node = Node(self).start().wait_ready()
+        node.command("FT.CREATE", SECRET, "SCHEMA", "n", "NUMERIC")
+        for key, value in (("a", "1"), ("b", "2"), ("c", "text")):
+            node.command("HSET", key, "n", value)
+        node.wait_metric('kvorum_search_indexes{state="ready"}', 1)
+        metrics = node.wait_metric("kvorum_search_failed_keys", 1)
+        self.assertEqual(metrics["kvorum_search_keys"], 2)
+        self.assertEqual(metrics['kvorum_search_indexes{state="building"}'], 0)
+        self.assertGreater(metrics["kvorum_search_memory_bytes"], 0)
+        self.assertNotIn(SECRET, node.get("/metrics")[1])
+        node.command("HSET", "c", "n", "3")
+        node.wait_metric("kvorum_search_failed_keys", 0)
+
     def test_memory_above_the_limit_is_an_alarm_while_it_lasts(self):
         node = Node(self).start().wait_ready()
         node.command("SET", "key", "x" * 100_000)

@@ -44,6 +44,8 @@ HEALTHY = {
     "kvorum_max_clients": "100x120",
     'kvorum_access_denied_total reason="auth"': "0+1x120",
     "kvorum_tls_certificate_expiry_timestamp_seconds": "9000000x120",
+    "kvorum_search_failed_keys": "0x115 1x4",  # soon corrected
+    'kvorum_search_indexes state="building"': "0x110 1x9",
     'kvorum_region_reachable other="us"': "1x120",
     'kvorum_region_lag_seconds other="us"': "0.2x120",
     'kvorum_region_clock_offset_seconds other="us"': "-0.1x120",
@@ -82,6 +84,8 @@ CASES = [
     ({'kvorum_alarm alarm="settings_differ"': "1x120"}, "KvorumSettingsDiffer"),
     ({'kvorum_alarm alarm="shards_differ"': "1x120"}, "KvorumShardsDiffer"),
     ({'kvorum_alarm alarm="index_given_up"': "1x120"}, "KvorumIndexGivenUp"),
+    ({"kvorum_search_failed_keys": "2x120"}, "KvorumKeysNotIndexed"),
+    ({'kvorum_search_indexes state="building"': "1x120"}, "KvorumIndexBuildSlow"),
     ({'kvorum_alarm alarm="bad_certificate"': "1x120"}, "KvorumBadCertificate"),
     ({'kvorum_alarm alarm="alarm_logged"': "1x120"}, "KvorumAlarmLogged"),
     ({'kvorum_log_lines_total level="error"': "0x115 1x4"}, "KvorumErrorLogged"),

@@ -7,6 +7,8 @@
 #include "server/engine/host/host.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
+#include "server/engine/search/index_figures.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
@@ -67,6 +69,7 @@ void memory_stats_command(CommandContext& context) {
   const auto process_resident = static_cast<double>(process.resident_bytes);
   const auto keys = static_cast<double>(node.keyspace().keys_of_clients());
   const SessionBuffers buffers = sum_buffers(node.sessions(), node.gates().shared());
+  const IndexFigures indexes = index_figures(node.index_upkeep().indexes());
   const Figure figures[] = {
       {"peak.allocated", peak},
       {"total.allocated", total},
@@ -92,6 +95,10 @@ void memory_stats_command(CommandContext& context) {
       {"rss-overhead.bytes", process_resident - resident},
       {"fragmentation", share(process_resident, total), true},
       {"fragmentation.bytes", process_resident - total},
+      {"search.bytes", static_cast<double>(indexes.bytes)},
+      {"search.indexes", static_cast<double>(indexes.indexes)},
+      {"search.building", static_cast<double>(indexes.building)},
+      {"search.failed-keys", static_cast<double>(indexes.failed_keys)},
   };
   context.reply.map(std::size(figures));
   for (const Figure& figure : figures) {

@@ -11,6 +11,8 @@
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/search/index_figures.h"
+#include "server/engine/search/index_upkeep.h"
 #include "server/engine/session/session_kind.h"
 #include "server/engine/stats/error_codes.h"
 #include "server/shell/http/node_health.h"
@@ -223,6 +225,26 @@ void sample_keyspace(Node& node, Sample& out) {
           "Request ids that were refused for lack of memory.");
 }
 
+// Sums only: an index's name is a client's text, which no label may have.
+void sample_search(Node& node, Sample& out) {
+  const IndexFigures figures = index_figures(node.index_upkeep().indexes());
+  const auto indexes = [&](const char* state, size_t count) {
+    out.add("kvorum_search_indexes", count, "Search indexes by their state at this node.",
+            {{"state", state}});
+  };
+  indexes("ready", figures.indexes - figures.building - figures.given_up);
+  indexes("building", figures.building);
+  indexes("given_up", figures.given_up);
+  out.add("kvorum_search_memory_bytes", figures.bytes, "Memory of all search indexes.");
+  out.add("kvorum_search_keys", figures.keys, "Keys, once for each of their indexes.");
+  out.add("kvorum_search_failed_keys", figures.failed_keys,
+          "Keys that an index leaves out, as a value does not fit its field.");
+  out.add("kvorum_search_keys_to_index", figures.keys_to_index,
+          "Keys whose values an index has yet to read.");
+  out.add("kvorum_search_vectors_to_link", figures.vectors_to_link,
+          "Keys whose vectors an HNSW graph still lacks.");
+}
+
 void sample_disk(Node& node, Sample& out) {
   const PersistenceFigures disk = node.persistence().figures();
   out.fsync_policy = disk.fsync_policy;
@@ -352,6 +374,7 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   sample_tls(process.tls, out);
   sample_clients(node, process, out);
   if (node.loaded()) sample_keyspace(node, out);
+  if (node.loaded()) sample_search(node, out);
   sample_disk(node, out);
   sample_archive(node, out);
   sample_failures(node, found, out);

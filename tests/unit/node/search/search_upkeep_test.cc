@@ -45,6 +45,16 @@ TEST_F(SearchUpkeep, RenamesCopiesMovesAndOtherTypes) {
   EXPECT_EQ(find("@t:{x}"), "k5");
 }
 
+TEST_F(SearchUpkeep, MemoryStatsShowTheIndexes) {
+  check("FT.CREATE i SCHEMA n NUMERIC -> +OK\nHSET a n 1 -> :1\nHSET b n text -> :1");
+  EXPECT_EQ(find("*"), "a");
+  const std::string stats = run({"MEMORY", "STATS"});
+  EXPECT_THAT(stats, HasSubstr(base::concat("search.bytes\r\n:", index_bytes(), "\r\n")));
+  EXPECT_THAT(stats, HasSubstr("search.indexes\r\n:1\r\n"));
+  EXPECT_THAT(stats, HasSubstr("search.building\r\n:0\r\n"));
+  EXPECT_THAT(stats, HasSubstr("search.failed-keys\r\n:1\r\n"));
+}
+
 TEST_F(SearchUpkeep, AFlushOfDatabase0DeletesTheDefinitions) {
   create();
   check(R"(
