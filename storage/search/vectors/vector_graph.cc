@@ -4,7 +4,6 @@
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
-#include <queue>
 #include <utility>
 #include <vector>
 
@@ -15,8 +14,8 @@
 
 namespace kvorum::search {
 
-// To hnswlib, the vector of an element is a Node. add() takes the steps of its addPoint(), which
-// cannot stop between finding a node's neighbours and linking it to them.
+// To hnswlib, the vector of an element is a Node. It stores the nodes and searches a level. add()
+// replaces its addPoint(), which can neither leave a copy without links nor use choose_links().
 class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
  public:
   Library(VectorGraph& graph, size_t capacity)
@@ -42,16 +41,19 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
   void set_next_copy(NodeNumber number, NodeNumber next);
 
  private:
-  using Hnsw = hnswlib::HierarchicalNSW<float>;
-  using Neighbour = std::pair<float, NodeNumber>;  // with its distance
-  using Neighbours = std::priority_queue<Neighbour, std::vector<Neighbour>, Hnsw::CompareByFirst>;
+  using Neighbours = std::vector<Neighbour>;  // the nearest last
 
   NodeNumber append(const Node& added);
   void add_copy(NodeNumber original, NodeNumber copy);
   // For each level from 0 up to `top_level`, as far as the graph has it.
   std::vector<Neighbours> find_neighbours(const Node& added, int top_level);
-  NodeNumber find_equal(const Node& added, Neighbours neighbours);
-  void connect(NodeNumber number, int top_level, std::vector<Neighbours>& by_level);
+  NodeNumber find_equal(const Node& added, const Neighbours& neighbours);
+  void connect(NodeNumber number, int top_level, const std::vector<Neighbours>& by_level);
+  void add_link(NodeNumber from, NodeNumber to, int level);
+  void choose_and_set_links(NodeNumber number, int level, Neighbours candidates, size_t most);
+  float distance_between(NodeNumber a, NodeNumber b) {
+    return graph_.distance_for_linker(node(a), node(b));
+  }
 
   size_t get_data_size() override { return sizeof(Node); }
   void* get_dist_func_param() override { return &graph_; }
@@ -67,7 +69,7 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
   NodeNumber first_zeros_ = kNoNode;
 
  public:
-  Hnsw hnsw;
+  hnswlib::HierarchicalNSW<float> hnsw;
 };
 
 void VectorGraph::Library::add(const Node& added) {
@@ -78,7 +80,7 @@ void VectorGraph::Library::add(const Node& added) {
     return;
   }
   const int top_level = hnsw.getRandomLevel(hnsw.mult_);
-  std::vector<Neighbours> by_level = find_neighbours(added, top_level);
+  const std::vector<Neighbours> by_level = find_neighbours(added, top_level);
   const NodeNumber original = by_level.empty() ? kNoNode : find_equal(added, by_level.front());
   if (original != kNoNode) return add_copy(original, number);
   connect(number, top_level, by_level);
@@ -122,21 +124,22 @@ std::vector<VectorGraph::Library::Neighbours> VectorGraph::Library::find_neighbo
     if (nearest.second == from) --level;
   }
   std::vector<Neighbours> by_level(static_cast<size_t>(level) + 1);
-  for (; level > 0; --level) {
-    Neighbours found = hnsw.searchBaseLayer(nearest.second, &added, level);
-    by_level[static_cast<size_t>(level)] = found;
-    for (; !found.empty(); found.pop()) nearest = found.top();
+  for (; level >= 0; --level) {
+    Neighbours& neighbours = by_level[static_cast<size_t>(level)];
+    for (auto found = hnsw.searchBaseLayer(nearest.second, &added, level); !found.empty();
+         found.pop()) {
+      neighbours.push_back(found.top());
+    }
+    nearest = neighbours.back();
   }
-  by_level.front() = hnsw.searchBaseLayer(nearest.second, &added, 0);
   return by_level;
 }
 
 // An equal vector is as far away as the vector is from itself. By IP, others can be nearer.
-NodeNumber VectorGraph::Library::find_equal(const Node& added, Neighbours neighbours) {
+NodeNumber VectorGraph::Library::find_equal(const Node& added, const Neighbours& neighbours) {
   const float own_distance = graph_.distance_for_linker(added, added);
   NodeNumber equal = kNoNode;
-  for (; !neighbours.empty(); neighbours.pop()) {
-    const auto [distance, number] = neighbours.top();
+  for (const auto& [distance, number] : neighbours) {
     if (std::abs(distance - own_distance) <= 0x1p-20F && graph_.may_read_vectors() &&
         graph_.equal_.are_equal(added.vector, node(number).vector)) {
       equal = number;
@@ -146,7 +149,7 @@ NodeNumber VectorGraph::Library::find_equal(const Node& added, Neighbours neighb
 }
 
 void VectorGraph::Library::connect(NodeNumber number, int top_level,
-                                   std::vector<Neighbours>& by_level) {
+                                   const std::vector<Neighbours>& by_level) {
   if (top_level > 0) {
     // hnswlib frees it.
     void* const lists = std::calloc(static_cast<size_t>(top_level), hnsw.size_links_per_element_);
@@ -154,13 +157,40 @@ void VectorGraph::Library::connect(NodeNumber number, int top_level,
     hnsw.linkLists_[number] = static_cast<char*>(lists);
     hnsw.element_levels_[number] = top_level;
   }
-  const Node added = node(number);
-  for (size_t level = 0; level < by_level.size(); ++level)
-    hnsw.mutuallyConnectNewElement(&added, number, by_level[level], static_cast<int>(level), false);
+  for (int level = 0; level < std::ssize(by_level); ++level) {
+    choose_and_set_links(number, level, by_level[static_cast<size_t>(level)], hnsw.M_);
+    for (const NodeNumber each : links(number, level)) add_link(each, number, level);
+  }
   ++distinct_nodes_;
   if (top_level <= hnsw.maxlevel_) return;
   hnsw.enterpoint_node_ = number;
   hnsw.maxlevel_ = top_level;
+}
+
+void VectorGraph::Library::add_link(NodeNumber from, NodeNumber to, int level) {
+  const size_t most = level == 0 ? hnsw.maxM0_ : hnsw.maxM_;
+  const std::span<const NodeNumber> present = links(from, level);
+  if (present.size() < most) {
+    hnswlib::linklistsizeint* const list = hnsw.get_linklist_at_level(from, level);
+    list[1 + present.size()] = to;
+    hnsw.setListCount(list, static_cast<uint16_t>(present.size() + 1));
+    return;
+  }
+  Neighbours candidates;
+  candidates.emplace_back(distance_between(from, to), to);
+  for (const NodeNumber each : present) candidates.emplace_back(distance_between(from, each), each);
+  choose_and_set_links(from, level, std::move(candidates), most);
+}
+
+// Readers may come while it chooses, but not while it writes.
+void VectorGraph::Library::choose_and_set_links(NodeNumber number, int level, Neighbours candidates,
+                                                size_t most) {
+  const auto distance = [this](NodeNumber a, NodeNumber b) { return distance_between(a, b); };
+  const std::vector<NodeNumber> chosen = choose_links(std::move(candidates), most, distance);
+  CHECK_LE(chosen.size(), most);
+  hnswlib::linklistsizeint* const list = hnsw.get_linklist_at_level(number, level);
+  std::ranges::copy(chosen, list + 1);
+  hnsw.setListCount(list, static_cast<uint16_t>(chosen.size()));
 }
 
 VectorGraph::VectorGraph(const VectorField& field)

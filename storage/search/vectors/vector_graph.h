@@ -1,11 +1,11 @@
-// An HNSW graph, which hnswlib builds on a background thread, the *linker*. Its nodes point to
-// vectors that others own, and are never removed. Nodes are numbered in the order of their linking.
+// An HNSW graph, which is built with hnswlib on a background thread, the *linker*. Its nodes point
+// to vectors that others own, and are never removed. Nodes are numbered in the order of their
+// linking.
 //
 // Equal vectors would use up their links on each other, and trap every walk that meets them. So
 // only the first of them gets links. The others are its *copies*: nodes without links, in a list
-// that begins at it. No vector of zeros gets links, and the first one begins the list of the
-// others. By L2 it can be every vector's nearest, and hnswlib would then link each of them to it
-// alone.
+// that begins at it. By IP and COSINE, zeros are equally far from everything, so no search could
+// find them. None of them gets links, and the first one begins the list of the others.
 //
 // The loop may read the graph at any time. The linker holds a lock, but hands it over before it
 // computes a distance, when no list of links is half written. So a reader waits for microseconds.
@@ -22,10 +22,10 @@
 #include "storage/search/extract.h"
 #include "storage/search/vectors/distance.h"
 #include "storage/search/vectors/equal_vectors.h"
+#include "storage/search/vectors/link_choice.h"
 
 namespace kvorum::search {
 
-using NodeNumber = uint32_t;
 inline constexpr NodeNumber kNoNode = UINT32_MAX;
 
 class VectorGraph {

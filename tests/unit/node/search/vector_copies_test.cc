@@ -103,6 +103,24 @@ TEST_F(VectorCopies, HideNoOtherVectorByL2) { expect_none_hidden(Metric::kL2); }
 TEST_F(VectorCopies, HideNoOtherVectorByInnerProduct) { expect_none_hidden(Metric::kInnerProduct); }
 TEST_F(VectorCopies, HideNoOtherVectorByCosine) { expect_none_hidden(Metric::kCosine); }
 
+// With so many dimensions, the centre is nearer to each vector than any other is.
+TEST_F(VectorCopies, AVectorAtTheCentreHidesNoOther) {
+  std::array<float, 64> vector = {};
+  column_.emplace(
+      search::VectorField{.dimensions = vector.size(), .has_graph = true, .ef_construction = 100});
+  for (uint32_t i = 0; i < kDocuments; ++i) {
+    for (float& each : vector) each = i % 20 == 0 ? 5.0F : random_.one_in(2) ? 4.0F : 6.0F;
+    column_->replace(i, bytes_of(vector));
+  }
+  link_column();
+  size_t found = 0;
+  for (uint32_t i = 0; i < kDocuments; ++i) {
+    const std::string own(column_->store().vectors_of(i));
+    if (i % 20 != 0) found += walk({.vector = own, .count = 1, .ef_runtime = 10}).count(i);
+  }
+  EXPECT_GE(found * 100, size_t{kDocuments} / 20 * 19 * 98);
+}
+
 TEST_F(VectorCopies, OnlyAFloatHasASignThatZerosIgnore) {
   using enum search::ElementType;
   const auto is_zero = [](search::ElementType type, uint64_t bits) {
