@@ -13,6 +13,7 @@
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/memory_limit.h"
+#include "server/engine/options/module_options.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/without_meaning.h"
 
@@ -22,7 +23,7 @@ namespace {
 
 constexpr std::string_view kOutputLimits = "client-output-buffer-limit";
 
-// Besides [encoding] and most of [region]. Never a secret: their values go into the log.
+// Besides [encoding], [modules] and most of [region]. Never a secret: their values go into the log.
 constexpr std::string_view kSharedOptions[] = {
     "acl-pubsub-default",    "maxmemory",           "maxmemory-policy",
     "maxmemory-samples",     "lfu-log-factor",      "lfu-decay-time",
@@ -122,6 +123,13 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
     if (scope == OptionScope::kOnlyShared &&
         (option == nullptr || !config_set_reaches_all_nodes(*option)))
       continue;
+    if (const ModuleOption* of_module = find_module_option(name);
+        of_module != nullptr && of_module->name == name) {
+      if (of_module->refuses(arguments[i + 1]))
+        return config_set_failure(name, of_module->why_refused());
+      if (of_module->use == ModuleOption::Use::kIgnored) ignored.push_back(of_module->name);
+      if (option == nullptr) continue;
+    }
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
       const auto others = directives_without_meaning();
@@ -212,6 +220,9 @@ std::string check_member_sockets(const OptionTable& table, const std::vector<Nam
 OptionValues fixed_values(const Options& options) {
   OptionValues values;
   for (const auto& [name, value] : kFixed) values.emplace(name, value);
+  for (const ModuleOption& each : kModuleOptions) {
+    if (each.use != ModuleOption::Use::kFollowed) values.emplace(each.name, each.value);
+  }
   add_derived(options, values);
   return values;
 }
@@ -260,7 +271,7 @@ absl::Status add_output_limits(std::span<const std::string_view> words, OptionVa
 
 bool is_shared(const Option& option) {
   if (option.section == "region") return !option.secret && !concerns_sockets(option);
-  return option.section == "encoding" ||
+  return option.section == "encoding" || option.section == "modules" ||
          std::find(std::begin(kSharedOptions), std::end(kSharedOptions), option.name) !=
              std::end(kSharedOptions);
 }

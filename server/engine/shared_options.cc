@@ -14,6 +14,7 @@
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -112,6 +113,20 @@ std::string refusal_of_login(Node& node, resp::Arguments arguments) {
   const size_t members = cluster.started ? cluster.members : node.options().values().peers.size();
   const std::string why = why_no_first_login(wanted, node.access().users(), members);
   return why.empty() ? why : config_set_failure("requirepass", why);
+}
+
+// A leader of an older release would answer OK, and set nothing.
+std::string refusal_of_module_options(Node& node, resp::Arguments arguments) {
+  const ClusterStatus& cluster = node.cluster_status();
+  if (cluster.members <= 1 || cluster.version >= storage::kModuleOptionsVersion) return {};
+  for (size_t i = 2; i < arguments.size(); i += 2) {
+    const Option* option = OptionTable::find(arguments[i]);
+    if (option == nullptr || option->section != "modules") continue;
+    return config_set_failure(
+        option->name, base::concat("it needs format version ", storage::kModuleOptionsVersion,
+                                   ": upgrade all nodes, and send MEMBER UPGRADE"));
+  }
+  return {};
 }
 
 bool changes_cluster_login(Node& node, resp::Arguments arguments) {
@@ -224,6 +239,7 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   if (std::string error = refusal_of_cluster_options(node_, arguments); !error.empty())
     return error;
   if (std::string error = refusal_of_login(node_, arguments); !error.empty()) return error;
+  if (std::string error = refusal_of_module_options(node_, arguments); !error.empty()) return error;
   // It acts at this node, and the other options may go to the leader.
   for (size_t i = 2; arguments.size() > 4 && i < arguments.size(); i += 2) {
     if (is_word(arguments[i], "keep-lsn"))

@@ -78,7 +78,8 @@ const Command* find_data_command(std::string_view name) {
 OptionTable replay_options(const OptionTable& settings, uint64_t max_string_bytes) {
   OptionTable options;
   for (const Option& option : OptionTable::options()) {
-    if (option.section == "encoding" || option.section == "scripts" || option.name == "databases") {
+    if (option.section == "encoding" || option.section == "scripts" ||
+        option.section == "modules" || option.name == "databases") {
       CHECK(options.set(option, settings.get(option)).ok()) << option.name;
     }
   }

@@ -56,6 +56,7 @@
 // |    | the file kvorum-dump has the digest of the dumped keyspace |
 // |    | an archive's history notes the others that it has run beside |
 // |    | a leader asks other members for the log that its archive lacks |
+// |    | the options of search and Bloom filters are options of the cluster |
 #pragma once
 
 #include <cstdint>
@@ -89,6 +90,8 @@ inline constexpr uint32_t kCallNotesVersion = 17;
 inline constexpr uint32_t kDumpDigestVersion = 17;
 // Since when an archive has `beside-` objects.
 inline constexpr uint32_t kArchiveBesideVersion = 17;
+// Since when the log may hold the options of [modules].
+inline constexpr uint32_t kModuleOptionsVersion = 17;
 
 // The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();

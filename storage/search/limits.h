@@ -28,6 +28,5 @@ inline constexpr size_t kMaxQueryDepth = 256;
 inline constexpr size_t kMaxExpansions = 200'000;  // words and tags that a query's patterns match
 inline constexpr size_t kMaxPatternBytes = 1024;
 inline constexpr uint64_t kMaxResults = 1'000'000;  // for each of the two numbers of LIMIT
-inline constexpr uint64_t kDefaultTimeoutMs = 5000;
 
 }  // namespace kvorum::search

@@ -40,7 +40,6 @@ std::string take_term(TokenReader& in) {
 
 // w'a?c*', or a term with a star at one end or both. Nullopt: it matches nothing.
 std::optional<TermPattern> take_pattern(TokenReader& in) {
-  constexpr size_t kShortestAffix = 2;  // as in Redis
   const Token& first = in.peek();
   TermPattern pattern{.kind = Form::kWildcard};
   if (first.kind == TokenKind::kPattern) {
@@ -57,7 +56,7 @@ std::optional<TermPattern> take_pattern(TokenReader& in) {
       pattern.text += c;
     }
     if (ends_with_star) pattern.text += in.take().text;
-    if (affix.size() < kShortestAffix) return std::nullopt;
+    if (affix.size() < in.options.shortest_affix) return std::nullopt;
   }
   if (pattern.text.size() > kMaxPatternBytes) in.fail_at(first, "ERR a pattern is too long");
   return pattern;

@@ -12,7 +12,7 @@
 #include "storage/search/definition.h"
 #include "storage/search/limits.h"
 #include "storage/search/query.h"
-#include "storage/search/scoring.h"
+#include "storage/search/query_defaults.h"
 #include "storage/search/token_reader.h"
 
 namespace kvorum::search {
@@ -25,8 +25,8 @@ struct QueryRequest {
   std::vector<std::string> distance_names;
   int dialect = 1;
   Scoring scoring = Scoring::kBm25Std;
-  std::string language;                     // of its words; empty: the index's
-  uint64_t timeout_ms = kDefaultTimeoutMs;  // 0: none
+  std::string language;     // of its words; empty: the index's
+  uint64_t timeout_ms = 0;  // 0: none
 };
 
 // One item of RETURN or LOAD.
@@ -42,8 +42,14 @@ struct Limit {
 class QueryRequestReader {
  public:
   // Takes the query from `in`, which also gets the errors of the options.
-  QueryRequestReader(ArgumentReader& in, const Definition& definition)
-      : in_(in), definition_(definition), text_(in.take("the query")) {}
+  QueryRequestReader(ArgumentReader& in, const Definition& definition,
+                     const QueryDefaults& defaults)
+      : in_(in), definition_(definition), text_(in.take("the query")) {
+    options_.dialect = defaults.dialect;
+    options_.shortest_affix = defaults.shortest_affix;
+    result_.scoring = defaults.scoring;
+    result_.timeout_ms = defaults.timeout_ms;
+  }
 
   // False if the next argument is no option of the query.
   bool read_option();

@@ -13,8 +13,8 @@ namespace {
 
 class RequestParser {
  public:
-  RequestParser(Arguments arguments, const Definition& definition)
-      : definition_(definition), in_(arguments), query_(in_, definition) {}
+  RequestParser(Arguments arguments, const Definition& definition, const QueryDefaults& defaults)
+      : definition_(definition), in_(arguments), query_(in_, definition, defaults) {}
 
   absl::StatusOr<Request> parse();
 
@@ -138,8 +138,9 @@ void RequestParser::read_return() {
 
 }  // namespace
 
-absl::StatusOr<Request> parse_request(Arguments arguments, const Definition& definition) {
-  return RequestParser(arguments, definition).parse();
+absl::StatusOr<Request> parse_request(Arguments arguments, const Definition& definition,
+                                      const QueryDefaults& defaults) {
+  return RequestParser(arguments, definition, defaults).parse();
 }
 
 }  // namespace kvorum::search

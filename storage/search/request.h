@@ -21,6 +21,7 @@ struct Request : QueryRequest {
 
 // `arguments`: the query, and the options after it.
 [[nodiscard]] absl::StatusOr<Request> parse_request(Arguments arguments,
-                                                    const Definition& definition);
+                                                    const Definition& definition,
+                                                    const QueryDefaults& defaults = {});
 
 }  // namespace kvorum::search

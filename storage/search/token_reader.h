@@ -19,6 +19,7 @@ namespace kvorum::search {
 // The options of FT.SEARCH that decide what a query means.
 struct QueryOptions {
   int dialect = 1;
+  size_t shortest_affix = 2;  // a shorter prefix, suffix or infix matches nothing
   absl::flat_hash_map<std::string_view, std::string_view> parameters;
   bool verbatim = false;  // no stemming
   bool keeps_stop_words = false;

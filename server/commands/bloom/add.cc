@@ -19,9 +19,14 @@ using storage::FilterLayer;
 constexpr int64_t kMaxFilterCapacity = int64_t{1} << 30;
 
 struct NewFilter {
-  int64_t capacity = 100;
-  double error = 0.01;
-  int64_t expansion = 2;
+  explicit NewFilter(const Options& options)
+      : capacity(options.bf_initial_size),
+        error(options.bf_error_rate),
+        expansion(options.bf_expansion_factor) {}
+
+  int64_t capacity;
+  double error;
+  int64_t expansion;
   bool scales = true;
   bool allowed = true;  // false with NOCREATE
 };
@@ -182,7 +187,7 @@ bool read_insert_option(CommandContext& context, std::string_view name, std::str
 // BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING]
 void bf_reserve_command(CommandContext& context) {
   if (context.arguments.size() > 7) return reply_wrong_arity(context);
-  NewFilter wanted;
+  NewFilter wanted(context.node.options().values());
   const storage::Filter* filter = nullptr;
   if (!read_reserve_arguments(context, wanted) || !find_filter(context, Lookup::kWrite, filter))
     return;
@@ -192,16 +197,19 @@ void bf_reserve_command(CommandContext& context) {
 
 // BF.ADD key item
 void bf_add_command(CommandContext& context) {
-  if (const storage::Filter* filter = find_or_make_filter(context, {}))
+  const NewFilter wanted(context.node.options().values());
+  if (const storage::Filter* filter = find_or_make_filter(context, wanted))
     FilterAdder(context, *filter).add(context.arguments.subspan(2));
 }
 
 // BF.MADD key item [item ...]
-void bf_madd_command(CommandContext& context) { add_several_to_filter(context, {}, 2); }
+void bf_madd_command(CommandContext& context) {
+  add_several_to_filter(context, NewFilter(context.node.options().values()), 2);
+}
 
 // BF.INSERT key [CAPACITY n] [ERROR rate] [EXPANSION n] [NOCREATE] [NONSCALING] ITEMS item ...
 void bf_insert_command(CommandContext& context) {
-  NewFilter wanted;
+  NewFilter wanted(context.node.options().values());
   for (size_t i = 2; i + 1 < context.arguments.size(); ++i) {
     const std::string_view word = context.arguments[i];
     if (is_word(word, "ITEMS")) return add_several_to_filter(context, wanted, i + 1);

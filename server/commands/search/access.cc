@@ -90,7 +90,8 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named) {
   if (!check_index_definition(context, named)) return false;
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
-  if (can_answer(named, context.command, context.arguments)) return true;
+  if (can_answer(named, context.command, context.arguments, context.node.options().values()))
+    return true;
   // Clients retry after -LOADING, but a script or transaction may have written already.
   const std::string_view code = context.session.inside.any() ? "ERR" : "LOADING";
   return fail_with(context, base::concat(code, " the index is being built: ",

@@ -8,6 +8,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/search/query_options.h"
 #include "server/engine/stats/call_report.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/errors.h"
@@ -153,7 +154,8 @@ std::optional<uint64_t> find_cursor(CommandContext& context, std::string_view er
 void ft_aggregate_command(CommandContext& context) {
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return;
-  auto plan = search::parse_aggregate(context.arguments.subspan(2), *named->definition);
+  auto plan = search::parse_aggregate(context.arguments.subspan(2), *named->definition,
+                                      query_defaults(context.node.options().values()));
   if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
   named->used_dialects |= 1U << plan->request.dialect;
   LongSearches& searches = context.node.index_upkeep().long_searches();

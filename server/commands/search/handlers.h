@@ -23,6 +23,10 @@ void ft_list_command(CommandContext& context);
 // info.cc
 void ft_info_command(CommandContext& context);
 
+// options.cc
+void ft_config_get_command(CommandContext& context);
+void ft_config_set_command(CommandContext& context);
+
 // search.cc
 void ft_search_command(CommandContext& context);
 

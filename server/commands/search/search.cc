@@ -10,6 +10,7 @@
 #include "server/commands/search/query_job.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/search/query_options.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/numbers.h"
 
@@ -95,7 +96,8 @@ void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
 void ft_search_command(CommandContext& context) {
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return;
-  auto request = search::parse_request(context.arguments.subspan(2), *named->definition);
+  auto request = search::parse_request(context.arguments.subspan(2), *named->definition,
+                                       query_defaults(context.node.options().values()));
   if (!request.ok()) return context.reply.error(base::view(request.status().message()));
   named->used_dialects |= 1U << request->dialect;
   ShownValues shown;

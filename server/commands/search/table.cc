@@ -18,6 +18,16 @@ constexpr std::string_view kCreateSyntax =
 
 constexpr std::string_view kAlterSyntax = "index SCHEMA ADD field*";
 
+// Not in the category search, which applications get.
+constexpr Command kSearchConfigTable[] = {
+    {"ft.config|get", 3, Kind::kSetting | kAdmin | kAnyTime | kShowsOptions, kNoKeys,
+     ft_config_get_command, "search", "8.0.0", "option",
+     "An option of search, or all, with the values", "", "admin"},
+    {"ft.config|set", 4, Kind::kNode | kAdmin | kAnyTime | kAsConfigSet, kNoKeys,
+     ft_config_set_command, "search", "8.0.0", "option value", "Change an option of search", "",
+     "admin"},
+};
+
 constexpr Command kCursorTable[] = {
     {"ft.cursor|del", 4, kReadOnly | kOfCursor, kNoKeys, ft_cursor_del_command, "search", "8.0.0",
      "index cursor<integer>", "Close a cursor"},
@@ -48,6 +58,8 @@ constexpr Command kSearchTable[] = {
      "alias index", "Add an alias, or move it to another index"},
     {"ft.alter", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
      "Add fields to an index"},
+    container("ft.config", "search", "8.0.0", "Read and change the options of search",
+              kSearchConfigTable),
     {"ft.create", -5, kCreatesIndex, kNoKeys, ft_create_command, "search", "8.0.0", kCreateSyntax,
      "Create an index of hashes or documents"},
     container("ft.cursor", "search", "8.0.0", "Read the rows of FT.AGGREGATE in parts",

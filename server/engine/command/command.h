@@ -85,6 +85,7 @@ inline constexpr uint64_t kOfMembers = 1ul << 28;          // lists or changes t
 inline constexpr uint64_t kRaisesVersion = 1ul << 29;      // raises the cluster's version
 inline constexpr uint64_t kFromPeers = 1ul << 30;          // what nodes tell each other
 inline constexpr uint64_t kAtOldFormat = 1ul << 31;        // runs before an old format is raised
+inline constexpr uint64_t kAsConfigSet = 1ul << 32;        // FT.CONFIG SET
 inline constexpr uint64_t kScript = 1ul << 33;             // runs a script or a function
 inline constexpr uint64_t kScriptBySha = 1ul << 34;        // names it by its SHA-1
 inline constexpr uint64_t kScriptByName = 1ul << 35;       // it is a function

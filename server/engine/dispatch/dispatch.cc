@@ -1,6 +1,7 @@
 #include "server/engine/dispatch/dispatch.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/long_work.h"
@@ -34,6 +35,7 @@
 #include "server/engine/keys/expiry_piles.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/options/module_options.h"
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -189,6 +191,15 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   return refuse_when_there_is_room(session, nullptr, other_refusal(error));
 }
 
+// So it has the rights, the route and the record of CONFIG SET, also in a transaction.
+[[gnu::noinline]] Dispatch::Verdict Dispatch::execute_as_config_set(Session& session,
+                                                                    resp::Arguments arguments) {
+  const ModuleOption* option = find_module_option(arguments[2]);
+  if (option == nullptr || !option->is_of_search()) return std::nullopt;
+  const std::array<std::string_view, 4> words = {"config", "set", option->name, arguments[3]};
+  return execute_now(session, words);
+}
+
 // --- The stages. Each check in them begins with a test that is cheap for a usual command.
 
 [[gnu::always_inline]] inline Dispatch::Verdict Dispatch::authorise(Session& session,
@@ -206,6 +217,7 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                    const Command*& command,
                                                                    resp::Arguments arguments) {
   if (!(command->flags & kRowMayDiffer)) return std::nullopt;
+  if (command->flags & command_flag::kAsConfigSet) return execute_as_config_set(session, arguments);
   if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
     return come_again(session);
   command = &choose_row(node_, session, *command, arguments);

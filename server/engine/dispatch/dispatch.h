@@ -80,6 +80,9 @@ class Dispatch {
     Execution end_ = kNone;
   };
 
+  // For FT.CONFIG SET. nullopt: it names no option, and its own handler says so.
+  Verdict execute_as_config_set(Session& session, resp::Arguments arguments);
+
   // --- The stages before run(), in their order.
   // The session's user may run it.
   Verdict authorise(Session& session, const Command& command, resp::Arguments arguments);

@@ -19,9 +19,9 @@ inline constexpr int64_t kKiB = 1024, kMiB = 1024 * kKiB, kGiB = 1024 * kMiB;
 
 struct OptionRow {
   Option option;
-  std::variant<bool Options::*, int64_t Options::*, uint64_t Options::*, std::string Options::*,
-               std::vector<std::string> Options::*, std::vector<int64_t> Options::*,
-               storage::FsyncPolicy Options::*>
+  std::variant<bool Options::*, int64_t Options::*, uint64_t Options::*, double Options::*,
+               std::string Options::*, std::vector<std::string> Options::*,
+               std::vector<int64_t> Options::*, storage::FsyncPolicy Options::*>
       field;
 };
 
@@ -43,6 +43,7 @@ std::vector<OptionRow> process_rows();
 // Validates the options of [process] that take several words.
 [[nodiscard]] absl::Status check_process_value(const Option& option, std::string_view text);
 std::vector<OptionRow> defrag_rows();
+std::vector<OptionRow> module_rows();
 // The rows of all options, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

@@ -1,6 +1,8 @@
 // OptionTable: finds options, and converts their values from and to text.
 #include <algorithm>
+#include <array>
 #include <bit>
+#include <charconv>
 #include <concepts>
 #include <utility>
 #include <variant>
@@ -101,9 +103,20 @@ struct Setter {
     values.*field = static_cast<Integer>(number);
     return absl::OkStatus();
   }
+  absl::Status operator()(double Options::*field) const {
+    double number = 0;
+    const char* const end = text.data() + text.size();
+    if (std::from_chars(text.data(), end, number).ptr != end || !(number > 0 && number < 1))
+      return absl::InvalidArgumentError("argument must be a number above 0 and below 1");
+    values.*field = number;
+    return absl::OkStatus();
+  }
   absl::Status operator()(std::string Options::*field) const {
     if (option.type == OptionType::kChoice) {
-      std::string choice = base::lower(text);
+      std::string choice(text);
+      for (const std::string_view each : base::split(option.choices, "|")) {
+        if (base::equal_ignoring_case(each, text)) choice = each;
+      }
       absl::Status status = check_choice(option, choice);
       // A choice that need not be made has the empty default.
       if (!status.ok() && choice != Options().*field) return status;
@@ -173,6 +186,11 @@ struct Getter {
     return absl::StrFormat("%o", values.*field);
   }
   std::string operator()(uint64_t Options::*field) const { return std::to_string(values.*field); }
+  std::string operator()(double Options::*field) const {
+    std::array<char, 32> digits{};
+    char* const begin = digits.data();
+    return {begin, std::to_chars(begin, begin + digits.size(), values.*field).ptr};
+  }
   std::string operator()(std::string Options::*field) const { return values.*field; }
   std::string operator()(std::vector<std::string> Options::*field) const {
     return absl::StrJoin(values.*field, " ");

@@ -515,7 +515,7 @@ const std::vector<OptionRow>& option_rows() {
                            peer_rows(),      cluster_rows(),    region_rows(),   shard_rows(),
                            migration_rows(), wal_rows(),        snapshot_rows(), archive_rows(),
                            limits_rows(),    script_rows(),     log_rows(),      encoding_rows(),
-                           observe_rows()};
+                           module_rows(),    observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

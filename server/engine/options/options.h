@@ -222,6 +222,13 @@ struct Options {
   int64_t stream_idmp_duration_s = 100;
   int64_t stream_idmp_maxsize = 100;
   uint64_t hll_sparse_max_bytes = 3000;
+  // [modules]
+  int64_t search_default_dialect = 1;
+  std::string search_default_scorer = "BM25STD";
+  int64_t search_min_prefix = 2;
+  int64_t search_timeout_ms = 5000;  // 0: none
+  double bf_error_rate = 0.01;
+  int64_t bf_initial_size = 100, bf_expansion_factor = 2;
   // [observe]
   std::string notify_keyspace_events;
   int64_t slowlog_log_slower_than_us = 10000;
@@ -253,6 +260,7 @@ enum class OptionType : uint8_t {
   kBytesOrPercent,  // "10%" is held as -10
   kSeconds,
   kOctal,
+  kFraction,  // above 0 and below 1
   kString,
   kStringList,
   kChoice,

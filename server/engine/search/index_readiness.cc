@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "server/engine/search/query_options.h"
 #include "storage/search/aggregate/plan.h"
 #include "storage/search/request.h"
 
@@ -25,7 +26,7 @@ bool request_uses(const search::QueryRequest& request, std::span<const search::F
 
 // RETURN and the steps of an aggregate read the keys themselves. A command with an error uses none.
 bool uses_unread_field(const search::NamedIndex& named, const Command& command,
-                       resp::Arguments arguments) {
+                       resp::Arguments arguments, const Options& options) {
   const search::Definition& definition = *named.definition;
   const auto unread = std::span(definition.fields).subspan(named.ready_fields);
   const auto is_unread = [&](const search::Field* field) {
@@ -33,22 +34,24 @@ bool uses_unread_field(const search::NamedIndex& named, const Command& command,
   };
   if (command.name == "ft.tagvals") return is_unread(definition.find(arguments[2]));
   if (command.name == "ft.aggregate") {
-    const auto plan = search::parse_aggregate(arguments.subspan(2), definition);
+    const auto plan =
+        search::parse_aggregate(arguments.subspan(2), definition, query_defaults(options));
     return plan.ok() && request_uses(plan->request, unread);
   }
-  const auto request = search::parse_request(arguments.subspan(2), definition);
+  const auto request =
+      search::parse_request(arguments.subspan(2), definition, query_defaults(options));
   return request.ok() && (request_uses(*request, unread) || is_unread(request->page.sort_field));
 }
 
 }  // namespace
 
-bool can_answer(const search::NamedIndex& named, const Command& command,
-                resp::Arguments arguments) {
+bool can_answer(const search::NamedIndex& named, const Command& command, resp::Arguments arguments,
+                const Options& options) {
   using Stage = search::NamedIndex::Stage;
   if (named.stage != Stage::kReading) return named.stage == Stage::kReady;
   // FT.INFO waits until all keys are counted: some clients derive new keys' names from num_docs.
   if (command.flags & command_flag::kCountsIndex) return true;
-  return named.ready_fields != 0 && !uses_unread_field(named, command, arguments);
+  return named.ready_fields != 0 && !uses_unread_field(named, command, arguments, options);
 }
 
 }  // namespace kvorum::server

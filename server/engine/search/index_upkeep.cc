@@ -133,7 +133,7 @@ const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
   const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
   if (named == nullptr || named->stage == NamedIndex::Stage::kReady) return nullptr;
   const std::vector<std::string_view> views(arguments.begin(), arguments.end());
-  return can_answer(*named, command, views) ? nullptr : named;
+  return can_answer(*named, command, views, task_.options) ? nullptr : named;
 }
 
 const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const Command& command,

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/str_format.h"
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -27,6 +28,8 @@ std::string_view expected(OptionType type) {
       return "a number of bytes, such as 1048576 or \"1mb\"";
     case OptionType::kOctal:
       return "an octal number in quotes, such as \"700\"";
+    case OptionType::kFraction:
+      return "a number such as 0.01";
     case OptionType::kStringList:
       return "a list of strings";
     case OptionType::kString:
@@ -71,6 +74,9 @@ std::optional<std::string> value_text(const Option& option, const toml::node& no
     case OptionType::kBytesOrPercent:
     case OptionType::kQuorum:
       if (integer != nullptr) return std::to_string(integer->get());
+      break;
+    case OptionType::kFraction:
+      if (const auto* real = node.as_floating_point()) return absl::StrFormat("%.17g", real->get());
       break;
     case OptionType::kStringList:
       if (node.as_array() != nullptr) return list_text(*node.as_array());

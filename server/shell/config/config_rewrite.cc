@@ -41,6 +41,7 @@ std::string toml_value(const Option& option, const OptionTable& options) {
     case OptionType::kInteger:
     case OptionType::kSeconds:
     case OptionType::kBytes:
+    case OptionType::kFraction:
       return text;
     case OptionType::kStringList: {
       std::istringstream words(text);

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
+#include "server/engine/options/module_options.h"
 #include "server/engine/options/without_meaning.h"
 #include "server/shell/config/command_renames.h"
 #include "server/shell/config/redis_directives.h"
@@ -174,8 +175,8 @@ absl::Status DirectiveReader::check_values(const Directive& directive, const Opt
 absl::Status DirectiveReader::apply(const Directive& directive) {
   if (const ModuleFeature* feature = find_feature_of_option(directive.name)) {
     saw_name_of_redis_ = true;
-    warn_of_module(directive, *feature);
-    return check_values(directive, nullptr);
+    if (absl::Status status = check_values(directive, nullptr); !status.ok()) return status;
+    return apply_module_option(directive, *feature);
   }
   // Such as `masterauth=secret`, which no error may show.
   if (leading_name(directive.name) != directive.name) return unknown_directive(directive);
@@ -241,14 +242,51 @@ absl::Status DirectiveReader::load_module(const Directive& directive) {
   if (path.empty() && directive.values.size() == 1) return absl::OkStatus();
   const ModuleFeature* feature = find_feature_of_file(path);
   if (feature == nullptr) return directive.error("kvorum cannot load modules");
-  if (!feature->is_built_in() || directive.values.size() > 1) warn_of_module(directive, *feature);
+  if (!feature->is_built_in()) {
+    warn_of_module(directive, *feature);
+    return absl::OkStatus();
+  }
+  const std::vector<std::string> words =
+      directive.is_flag ? words_of_values(directive) : directive.values;
+  // Not all arguments have a value, so the known names are looked for at every place.
+  bool has_others = false;
+  for (size_t i = 1; i < words.size(); ++i) {
+    const ModuleOption* option = find_module_option(words[i]);
+    if (option == nullptr || option->use == ModuleOption::Use::kIgnored) {
+      has_others = true;
+      continue;
+    }
+    if (++i == words.size()) return directive.error(words.back() + " needs a value");
+    const Directive argument = {.name = std::string(option->name),
+                                .values = {words[i]},
+                                .origin = directive.is_flag
+                                              ? base::concat(directive.origin, " ", words[i - 1])
+                                              : directive.origin,
+                                .is_flag = directive.is_flag};
+    if (absl::Status status = apply_module_option(argument, *feature); !status.ok()) return status;
+  }
+  if (has_others) warn_of_module(directive, *feature);
+  return absl::OkStatus();
+}
+
+absl::Status DirectiveReader::apply_module_option(const Directive& directive,
+                                                  const ModuleFeature& feature) {
+  const ModuleOption* option = find_module_option(directive.name);
+  if (option == nullptr || option->use == ModuleOption::Use::kIgnored) {
+    warn_of_module(directive, feature);
+    return absl::OkStatus();
+  }
+  if (absl::Status status = check_value_count(directive, 1); !status.ok()) return status;
+  if (option->use == ModuleOption::Use::kFollowed)
+    return set(directive, option->name, directive.values[0]);
+  if (option->refuses(directive.values[0])) return directive.error(option->why_refused());
   return absl::OkStatus();
 }
 
 void DirectiveReader::warn_of_module(const Directive& directive, const ModuleFeature& feature) {
   if (notes_.warnings.size() >= kMaxWarnings) return;
   notes_.warnings.push_back(directive.about(base::concat(
-      "ignored: kvorum has no ", feature.is_built_in() ? "options for " : "", feature.what)));
+      "ignored: kvorum has no ", feature.is_built_in() ? "options to tune " : "", feature.what)));
 }
 
 // --- Options.

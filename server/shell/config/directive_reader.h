@@ -80,6 +80,7 @@ class DirectiveReader {
   void finish_append_fsync();
   absl::Status cluster_enabled(const Directive& directive);
   absl::Status load_module(const Directive& directive);
+  absl::Status apply_module_option(const Directive& directive, const ModuleFeature& feature);
   void warn_of_module(const Directive& directive, const ModuleFeature& feature);
   absl::Status rename(const Directive& directive);
   absl::Status user(const Directive& directive);

@@ -45,10 +45,10 @@ std::string generated_name(std::string_view reducer, Arguments arguments) {
 
 class PlanParser {
  public:
-  PlanParser(Arguments arguments, const Definition& definition)
+  PlanParser(Arguments arguments, const Definition& definition, const QueryDefaults& defaults)
       : arguments_(arguments),
         in_(arguments),
-        query_(in_, definition),
+        query_(in_, definition, defaults),
         properties_(definition, in_) {}
 
   absl::StatusOr<AggregatePlan> parse();
@@ -305,8 +305,9 @@ void PlanParser::read_reducer_arguments(std::string_view name, ArgumentReader& a
 
 namespace kvorum::search {
 
-absl::StatusOr<AggregatePlan> parse_aggregate(Arguments arguments, const Definition& definition) {
-  return aggregate::PlanParser(arguments, definition).parse();
+absl::StatusOr<AggregatePlan> parse_aggregate(Arguments arguments, const Definition& definition,
+                                              const QueryDefaults& defaults) {
+  return aggregate::PlanParser(arguments, definition, defaults).parse();
 }
 
 }  // namespace kvorum::search

@@ -22,6 +22,7 @@ struct AggregatePlan {
 };
 
 // `arguments`: the query, and all after it.
-absl::StatusOr<AggregatePlan> parse_aggregate(Arguments arguments, const Definition& definition);
+absl::StatusOr<AggregatePlan> parse_aggregate(Arguments arguments, const Definition& definition,
+                                              const QueryDefaults& defaults = {});
 
 }  // namespace kvorum::search

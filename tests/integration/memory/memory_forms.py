@@ -619,6 +619,7 @@ NODE = DataSet("node", BALLAST, [
     form("COMMAND GETKEYS MGET", SHORTEST),
     form("COMMAND GETKEYSANDFLAGS MGET", SHORTEST),
     form("CONFIG GET", Many("*", most=2000), times=100),
+    form("FT.CONFIG GET *", times=100),
     form("INFO everything", times=5000),
     form("LATENCY HISTOGRAM", Many("ping"), times=2),
     form("MEMORY MALLOC-STATS", times=900),
@@ -678,7 +679,7 @@ WITHOUT_FORM = {
     "They remove an alias or a cursor, or go on with FT.AGGREGATE.": [
         "ft.aliasdel", "ft._aliasdelifx", "ft.cursor|del", "ft.cursor|read"],
     "They change options or use the operator's files, which also set the limits.": names(
-        "", acl="load save", config="rewrite set"),
+        "ft.config|set", acl="load save", config="rewrite set"),
     "They change the leader or the members. memory_limit_test.py has a member's catch-up.": names(
         "failover", member="add move promote remove upgrade", sentinel="failover",
         cluster="addslots addslotsrange failover forget meet replicate reset setslot"),

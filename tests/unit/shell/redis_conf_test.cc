@@ -163,6 +163,26 @@ TEST_F(RedisConf, TheModulesOfRedisStackAndValkeyAndTheirOptionsAreAccepted) {
   EXPECT_THAT(start_with("searchtimeout 1"), HasSubstr("searchtimeout"));
 }
 
+TEST_F(RedisConf, OptionsOfModulesAreFollowedUnderAllTheirNames) {
+  ASSERT_EQ(start_with("loadmodule redisearch.so NOGC default_dialect 2 MAXSEARCHRESULTS 10000 "
+                       "MINPREFIX 1 MINSTEMLEN 4\nloadmodule redisbloom.so ERROR_RATE 0.001\n"
+                       "search-timeout 70\nsearch-default-scorer tfidf\nbf.bloom-capacity 9\n"),
+            "");
+  EXPECT_EQ(value("search-default-dialect"), "2");
+  EXPECT_EQ(value("search-min-prefix"), "1");
+  EXPECT_EQ(value("search-timeout"), "70");
+  EXPECT_EQ(value("search-default-scorer"), "TFIDF");
+  EXPECT_EQ(value("bf-error-rate"), "0.001");
+  EXPECT_EQ(value("bf-initial-size"), "9");
+}
+
+TEST_F(RedisConf, AnOptionOfAModuleThatWouldChangeResultsIsNeverIgnored) {
+  for (const char* line : {"search-min-stem-len 3", "loadmodule redisearch.so MINSTEMLEN 3"})
+    EXPECT_THAT(start_with(line), HasSubstr("kvorum supports only search-min-stem-len 4"));
+  EXPECT_THAT(start_with("loadmodule redisearch.so TIMEOUT"), HasSubstr("TIMEOUT needs a value"));
+  EXPECT_THAT(start_with("bf-error-rate 1"), HasSubstr("above 0 and below 1"));
+}
+
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
        {"tls-auth-clients-user URI", "replicaof 10.0.0.1", "slaveof a b", "loadmodule cell.so",

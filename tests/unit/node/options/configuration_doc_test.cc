@@ -86,6 +86,8 @@ std::string values_cell(const Option& option) {
       return base::concat("seconds, ", range_text(option));
     case OptionType::kOctal:
       return base::concat("octal, ", range_text(option));
+    case OptionType::kFraction:
+      return "above 0 and below 1";
     case OptionType::kString:
       return "string";
     case OptionType::kStringList:
