@@ -141,6 +141,7 @@ const Command* ReplayNode::find(resp::Arguments& arguments, std::string& error) 
       arguments = renamed_;
     }
   }
+  arguments = with_public_name(arguments, renamed_);
   const Command* command = node_->commands().resolve(*session_, arguments, error);
   // The error of resolve() would show the arguments, which may be secret.
   if (command == nullptr || (command->group == "scripting" && !may_be_replayed(*command))) {

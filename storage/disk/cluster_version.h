@@ -57,6 +57,7 @@
 // |    | an archive's history notes the others that it has run beside |
 // |    | a leader asks other members for the log that its archive lacks |
 // |    | the options of search and Bloom filters are options of the cluster |
+// |    | the log notes what of a source's search has not come along |
 #pragma once
 
 #include <cstdint>
@@ -92,6 +93,8 @@ inline constexpr uint32_t kDumpDigestVersion = 17;
 inline constexpr uint32_t kArchiveBesideVersion = 17;
 // Since when the log may hold the options of [modules].
 inline constexpr uint32_t kModuleOptionsVersion = 17;
+// Since when the log notes the source's indexes that were left out.
+inline constexpr uint32_t kSearchObstaclesVersion = 17;
 
 // The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();

@@ -13,6 +13,8 @@ inline constexpr std::string_view kSourceKey = "source";
 inline constexpr std::string_view kSourceIsLoading = "loading";
 // The key for the server name and version in the copy, such as "Redis 7.0.15". Since version 13.
 inline constexpr std::string_view kSourceServerKey = "source-server";
+// The key for what of the source's search has not come along. Since version 17.
+inline constexpr std::string_view kSourceSearchKey = "source-search";
 
 // True while the keyspace has only a part of the source's copy.
 inline bool loads_source(const Keyspace& keyspace) {

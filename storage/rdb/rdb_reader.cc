@@ -125,7 +125,7 @@ bool RdbReader::take_mark(RdbMark mark, RdbKey& key) {
       return skip_old_function(input_);
     case RdbMark::kModuleData:
       ++facts_.module_parts;
-      return skip_module_data(input_);
+      return take_module_data(input_, indexes_);
     case RdbMark::kIdleTime:
       return input_.take_length(ignored);
     case RdbMark::kFrequency:

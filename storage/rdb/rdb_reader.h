@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/rdb/rdb_format.h"
+#include "storage/rdb/rdb_indexes.h"
 #include "storage/rdb/rdb_input.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/values/value_type.h"
@@ -56,6 +57,7 @@ class RdbReader {
   [[nodiscard]] const RdbFacts& facts() const { return facts_; }
   // The code of each library of functions, as far as the file has been read.
   [[nodiscard]] const std::vector<std::string>& libraries() const { return libraries_; }
+  [[nodiscard]] const RdbIndexes& indexes() const { return indexes_; }
   // The scripts of EVALSHA, which Redis up to 6.2 writes for replicas. Only after keep_scripts().
   [[nodiscard]] const std::vector<std::string>& scripts() const { return scripts_; }
   void keep_scripts() { keeps_scripts_ = true; }
@@ -72,6 +74,7 @@ class RdbReader {
   const std::string path_;
   RdbFacts facts_;
   std::vector<std::string> libraries_, scripts_;
+  RdbIndexes indexes_;
   bool keeps_scripts_ = false;
   RdbFieldNames field_names_;
   std::string note_;  // on the next key

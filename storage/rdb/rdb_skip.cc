@@ -74,11 +74,6 @@ bool skip_key_metadata(RdbInput& input) {
   return input.take_counted([&] { return input.skip(kClassBytes) && skip_module_parts(input); });
 }
 
-bool skip_module_data(RdbInput& input) {
-  // The module type, and whether it is to be loaded before the keys or after them.
-  return skip_lengths(input, 3) && skip_module_parts(input);
-}
-
 bool skip_old_function(RdbInput& input) {
   uint64_t has_description = 0;
   return input.skip_string() && input.skip_string() && input.take_length(has_description) &&

@@ -16,8 +16,6 @@ namespace kvorum::storage {
 [[nodiscard]] bool skip_key_metadata(RdbInput& input);
 // The rest of a module's value (rdb_module.h).
 [[nodiscard]] bool skip_module_parts(RdbInput& input);
-// What a module has saved besides its values.
-[[nodiscard]] bool skip_module_data(RdbInput& input);
 [[nodiscard]] bool skip_old_function(RdbInput& input);
 
 }  // namespace kvorum::storage

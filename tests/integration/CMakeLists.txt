@@ -101,6 +101,11 @@ foreach(folder IN LISTS folders)
               migration.copy_cases_test)
     run_again(compare.with${peer} 900 KVORUM_PEER=${peer} migration.compare_test
               migration.changes_test.LateConsumer)
+    if(DEFINED ENV{KVORUM_SEARCH_MODULE} AND peer MATCHES "redis-server$")
+      run_again(migration.with_search_module${peer} 300
+                "KVORUM_PEER=${peer};KVORUM_SEARCH_MODULE=$ENV{KVORUM_SEARCH_MODULE}"
+                migration.with_search_module)
+    endif()
   endif()
 endforeach()
 if(NOT has_peer)

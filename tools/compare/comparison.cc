@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "tools/compare/indexes.h"
 
 namespace kvorum::compare {
 namespace {
@@ -81,6 +82,7 @@ absl::Status Comparison::run() {
   }
   probes_.push_back({.kind = Probe::Kind::kFunctions});
   work(/*scanning=*/false);
+  compare_search();
   wait_for_copy();  // a copy that has stopped following is not equal for long
   if (ok()) report_.end(compared_keys_);
   return status();
@@ -129,6 +131,27 @@ void Comparison::compare_database() {
     work(/*scanning=*/true);
   }
   work(/*scanning=*/false);
+}
+
+// WATCH does not see indexes, so three reads in a row have to show the same differences.
+void Comparison::compare_search() {
+  for (Server& server : servers_) server.ask({"SELECT", "0"});
+  const auto deadline = std::chrono::steady_clock::now() + options_.patience;
+  IndexComparison last = compare_indexes(servers_[kSource], servers_[kCopy]);
+  int same_reads = 1;
+  for (int reads = 1; ok() && !last.differences.empty() && same_reads < 3; ++reads) {
+    if (reads >= 3 && std::chrono::steady_clock::now() >= deadline) break;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    wait_for_copy();
+    IndexComparison next = compare_indexes(servers_[kSource], servers_[kCopy]);
+    same_reads = next.differences == last.differences ? same_reads + 1 : 1;
+    last = std::move(next);
+  }
+  if (!ok()) return;
+  if (!last.note.empty()) report_.note(last.note);
+  const Verdict verdict = same_reads == 3 ? Verdict::kDifferent : Verdict::kUnsettled;
+  for (const auto& [subject, difference] : last.differences)
+    report_.add_finding(verdict, subject, difference);
 }
 
 void Comparison::work(bool scanning) {

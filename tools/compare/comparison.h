@@ -53,6 +53,7 @@ class Comparison {
   // Begins the report, and returns the databases that have keys at either server.
   std::vector<int> find_databases();
   void compare_database();
+  void compare_search();
   // Runs until no probe and no suspect is left; with `scanning`, only until more keys are needed.
   void work(bool scanning);
   void read_next_probes();

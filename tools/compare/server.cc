@@ -99,13 +99,18 @@ std::vector<resp::Reply> Server::exchange(std::span<const Command> commands) {
   return replies;
 }
 
-std::vector<resp::Reply> Server::ask_all(std::span<const Command> commands) {
+std::vector<resp::Reply> Server::exchange_patiently(std::span<const Command> commands) {
   const auto deadline = std::chrono::steady_clock::now() + timeout_;
   std::vector<resp::Reply> replies = exchange(commands);
   while (std::ranges::any_of(replies, will_pass) && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     replies = exchange(commands);
   }
+  return replies;
+}
+
+std::vector<resp::Reply> Server::ask_all(std::span<const Command> commands) {
+  std::vector<resp::Reply> replies = exchange_patiently(commands);
   for (size_t i = 0; i < replies.size(); ++i) {
     if (is_error(replies[i]) &&
         !is_error_of(replies[i], {"WRONGTYPE", "NOGROUP", "ERR no such key", "ERR not found",

@@ -39,6 +39,10 @@ class Server {
   // or has another type. While the server is busy or has no leader, all commands are sent again.
   std::vector<resp::Reply> ask_all(std::span<const Command> commands);
   resp::Reply ask(const Command& command) { return ask_all({&command, 1}).front(); }
+  // The same, but any error is left to the caller.
+  resp::Reply ask_unchecked(const Command& command) {
+    return exchange_patiently({&command, 1}).front();
+  }
   Info info(const std::string& section);
   int64_t unix_ms();
   // Ends a WATCH. True if none of its keys has changed.
@@ -55,6 +59,7 @@ class Server {
  private:
   // Leaves errors to the caller.
   std::vector<resp::Reply> exchange(std::span<const Command> commands);
+  std::vector<resp::Reply> exchange_patiently(std::span<const Command> commands);
   void log_in();
 
   const ServerOptions options_;

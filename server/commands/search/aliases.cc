@@ -1,11 +1,15 @@
 // Commands that give an index further names. An alias is a field of storage::kIndexesKey too, so no
 // index can have the same name.
+#include <string_view>
+#include <vector>
+
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/system_keys.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
+#include "storage/search/errors.h"
 #include "storage/search/limits.h"
 
 namespace kvorum::server {
@@ -44,6 +48,21 @@ void ft_aliasdel_command(CommandContext& context) {
   if (!check_index_rights(context, named->definition, kReadsKey)) return;
   take_system_field(context.keys, storage::kIndexesKey, context.arguments[1]);
   context.reply.ok();
+}
+
+// FT.ALIASLIST index
+void ft_aliaslist_command(CommandContext& context) {
+  const search::NamedIndex* const named = find_index(context);
+  if (named == nullptr || named->name != context.arguments[1])
+    return context.reply.error(
+        base::concat(search::excerpt(context.arguments[1]), ": no such index"));
+  if (!check_index_rights(context, named->definition, kReadsKey)) return;
+  std::vector<std::string_view> found;
+  for (const auto& [alias, index] : context.node.index_upkeep().indexes().aliases()) {
+    if (index == named->name) found.push_back(alias);
+  }
+  context.reply.set(found.size());
+  for (const std::string_view alias : found) context.reply.bulk(alias);
 }
 
 }  // namespace kvorum::server

@@ -13,6 +13,7 @@ void ft_cursor_del_command(CommandContext& context);
 // aliases.cc; these and the next three serve the forms with IFNX and IFX too
 void ft_aliasadd_command(CommandContext& context);
 void ft_aliasdel_command(CommandContext& context);
+void ft_aliaslist_command(CommandContext& context);
 
 // definitions.cc
 void ft_alter_command(CommandContext& context);

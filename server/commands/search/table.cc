@@ -54,6 +54,8 @@ constexpr Command kSearchTable[] = {
      "alias index", "Give an index a further name"},
     {"ft.aliasdel", 2, kDropsAlias, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
      "Remove an alias"},
+    {"ft.aliaslist", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_aliaslist_command, "search",
+     "8.10.0", "index", "The aliases of an index"},
     {"ft.aliasupdate", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "Add an alias, or move it to another index"},
     {"ft.alter", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -9,6 +10,7 @@
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
 #include "storage/json/path.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {
@@ -30,7 +32,21 @@ bool means_the_same_in_valkey(const Command& command, resp::Arguments arguments)
   return true;
 }
 
+// Redis alters and drops an index whichever database is selected. Valkey has indexes for each
+// database, and sends FT.CREATE and FT.DROPINDEX.
+bool ignores_selected_database(const Command& command) {
+  return command.group == "search" && command.name != "ft.create" && command.name != "ft.dropindex";
+}
+
 }  // namespace
+
+resp::Arguments with_public_name(resp::Arguments arguments, std::vector<std::string_view>& copy) {
+  if (!base::equal_ignoring_case(arguments[0].substr(0, 4), "_FT.")) return arguments;
+  std::vector<std::string_view> words(arguments.begin(), arguments.end());
+  words[0].remove_prefix(1);
+  copy = std::move(words);
+  return copy;
+}
 
 bool may_be_replayed(const Command& command) {
   using namespace command_flag;
@@ -68,10 +84,14 @@ std::string_view run_replayed(Node& node, Session& session, const Command& comma
   if (command.group == "scripting") node.scripts().tick();
   if ((command.flags & command_flag::kScript) != 0) node.scripts().prepare(command, arguments[1]);
   KeyAccess& keys = node.keys();
+  const int selected = session.database;
+  const bool ignores_database = ignores_selected_database(command);
+  if (ignores_database) session.database = storage::kIndexedDatabase;
   keys.command_begins(session);
   CommandContext context{node, keys, session, command, arguments, session.writer()};
   node.dispatch().call(context);
   keys.command_ended();
+  if (ignores_database) session.database = selected;
   const std::string_view reply = session.output.unsealed();
   return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : std::string_view();
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "server/engine/command/command.h"
 
@@ -11,6 +12,11 @@ namespace kvorum::server {
 
 // False for commands that manage the server or the connection rather than data.
 [[nodiscard]] bool may_be_replayed(const Command& command);
+
+// Redis 8 passes the writes of search on under internal names, such as _FT.ALIASUPDATE. Returns the
+// command without that underscore. The result may point into `copy`.
+[[nodiscard]] resp::Arguments with_public_name(resp::Arguments arguments,
+                                               std::vector<std::string_view>& copy);
 
 // True if the running command comes from a source. Limits for clients do not apply then. A source
 // passes some commands on verbatim, though their result depends on its version or its memory. The

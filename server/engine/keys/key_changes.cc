@@ -9,6 +9,7 @@
 #include "server/engine/session/transactions.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/source_key.h"
 #include "storage/shards/slot_keys.h"
 
 namespace kvorum::server {
@@ -81,6 +82,8 @@ void KeyChanges::remove_all_data() {
   set_system_key(storage::kFunctionsKey, {});
   if (storage::find_index_definitions(*keyspace_) != nullptr)
     set_system_key(storage::kIndexesKey, {});
+  if (!storage::system_string(*keyspace_, storage::kSourceSearchKey).empty())
+    set_system_key(storage::kSourceSearchKey, {});
 }
 
 void KeyChanges::seal() {

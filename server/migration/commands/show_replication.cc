@@ -7,6 +7,7 @@
 #include "server/engine/stats/info_lines.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
+#include "server/migration/source/search_obstacles.h"
 
 namespace kvorum::server {
 
@@ -50,6 +51,9 @@ void write_source(Node& node, Source& source, InfoLines& lines) {
     lines.add("source_address", std::string_view(source.state()->address));
     lines.add("source_replid", std::string_view(source.state()->id));
     lines.add("source_offset", source.state()->offset);
+    if (const std::string obstacles = describe_search_obstacles(node.keyspace());
+        !obstacles.empty())
+      lines.add("source_search_obstacles", std::string_view(obstacles));
   } else if (source.state().has_value()) {
     lines.add("source_ended_replid", std::string_view(source.state()->id));
     lines.add("source_ended_offset", source.state()->offset);

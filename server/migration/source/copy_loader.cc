@@ -22,6 +22,7 @@ struct CopyLoader::Rest {
   std::string server;
   std::string_view script_numbers;  // a constant
   std::vector<SkippedKey> skipped;
+  storage::RdbIndexes indexes;
 };
 
 namespace {
@@ -119,7 +120,7 @@ class CopyEffects final : public PartMaker {
     }
     *rest_ = {reader_->libraries(),   reader_->scripts(), static_cast<int>(facts.stream_database),
               facts.module_parts > 0, facts.server,       script_numbers_of(facts),
-              std::move(skipped_)};
+              std::move(skipped_),    reader_->indexes()};
     return false;
   }
 
@@ -201,6 +202,10 @@ std::string CopyLoader::finish(SourceSession& session) {
 }
 
 bool CopyLoader::has_module_data() const { return rest_->module_data; }
+
+const storage::RdbIndexes& CopyLoader::indexes() const { return rest_->indexes; }
+
+const std::string& CopyLoader::server() const { return rest_->server; }
 
 const std::vector<SkippedKey>& CopyLoader::skipped_keys() const { return rest_->skipped; }
 

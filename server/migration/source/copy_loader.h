@@ -10,6 +10,7 @@
 #include "server/engine/host/background_parts.h"
 #include "server/engine/keys/task_context.h"
 #include "server/migration/source/source_session.h"
+#include "storage/rdb/rdb_indexes.h"
 
 namespace kvorum::server {
 
@@ -23,6 +24,9 @@ class CopyLoader {
   [[nodiscard]] bool has_all_keys() const { return parts_.finished(); }
   // Outside its keys, as search indexes are. REQUIRES: has_all_keys().
   [[nodiscard]] bool has_module_data() const;
+  // What the copy says of its search indexes, and of its server. REQUIRES: has_all_keys().
+  [[nodiscard]] const storage::RdbIndexes& indexes() const;
+  [[nodiscard]] const std::string& server() const;
   // The first keys that source-skip-unsupported has left out. REQUIRES: has_all_keys().
   [[nodiscard]] const std::vector<SkippedKey>& skipped_keys() const;
   // Logs the next script that the source's commands may name by its SHA-1. False: none is left.

@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 namespace {
 
-// Other unknown commands, such as BLMOVEM or FT.SYNUPDATE, change data that kvorum has.
+// Other unknown commands, such as BLMOVEM or FT.ADD, change data that kvorum has.
 bool is_command_of_lacking_type(const storage::Keyspace& keyspace, std::string_view command) {
   const std::string name = base::upper(command);
   const auto begins = [&name](std::string_view prefix) { return name.starts_with(prefix); };
@@ -25,10 +25,10 @@ bool is_command_of_lacking_type(const storage::Keyspace& keyspace, std::string_v
     return system_string(keyspace, storage::kSourceServerKey).starts_with("Valkey");
   if (find_command(command) != nullptr) return false;
   // Arrays, path hashes, vector sets and dictionaries of suggestions.
-  constexpr std::array<std::string_view, 7> kOfLackingTypes = {
-      "AR", "PH", "VADD", "VREM", "VSETATTR", "FT.SUG", "_FT.SUG"};
+  constexpr std::array<std::string_view, 6> kOfLackingTypes = {"AR",   "PH",       "VADD",
+                                                               "VREM", "VSETATTR", "FT.SUG"};
   if (std::ranges::any_of(kOfLackingTypes, begins)) return true;
-  return name.contains('.') && !begins("FT.") && !begins("_FT.") && !begins("JSON.");
+  return name.contains('.') && !begins("FT.") && !begins("JSON.");
 }
 
 // What the value is, if kvorum lacks its type; else empty.

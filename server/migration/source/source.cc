@@ -12,6 +12,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/stats/info_lines.h"
+#include "server/migration/source/search_obstacles.h"
 #include "server/migration/source/source_history.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/log/segment.h"
@@ -76,7 +77,9 @@ std::string Source::obstacle_to_ending() const {
   constexpr int64_t kGoneAfterUs = 10'000'000;
   const bool gives_up = stopped_in_ == node_.log().term() ||
                         node_.clock().monotonic_us() - followed_us_ > kGoneAfterUs;
-  const std::string why = gives_up ? std::string() : check_.sentinel_obstacle();
+  std::string why = gives_up ? std::string() : check_.sentinel_obstacle();
+  const bool follows = link_.has_value() && link_->figures().follows;  // before the first tick too
+  if (why.empty() && (follows || !gives_up)) why = check_.search_obstacle();
   if (why.empty()) return check_.clock_obstacle();
   return why + ". To give the move up instead, see docs/migrate/migrating.md";
 }
@@ -144,6 +147,7 @@ void Source::end() {
   SourceState state = *state_;
   const bool whole = state.phase == SourcePhase::kFollowing;
   if (!whole) node_.keys().changes().remove_all_data();
+  SearchObstacles(node_).clear();
   state.phase = SourcePhase::kNone;
   state.ended_at = node_.log().next().lsn;
   save_source_state(node_, state);

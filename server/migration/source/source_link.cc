@@ -6,6 +6,8 @@
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/keyspace/indexes_key.h"
+#include "storage/keyspace/source_key.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -213,7 +215,13 @@ bool SourceLink::work() {
     session_.emplace(node_, state_.address, state_.database, skipped_);
     commands_.emplace(node_.tasks(), *session_, input_, check_, state_.offset);
     commands_wait_ = id_ != state_.id;  // so that the new id is logged
+    const storage::Keyspace& keyspace = node_.keyspace();
+    if (storage::find_index_definitions(keyspace) != nullptr ||
+        may_have_unseen_modules(storage::system_string(keyspace, storage::kSourceServerKey))) {
+      options_.emplace(node_);
+    }
   }
+  if (options_.has_value() && commands_.has_value() && may_log()) options_->poll(state_.address);
   bool more = begun_;
   for (TimeSlice time(node_.tasks().budget, kSliceUs); more && !time.over_now();) {
     more = may_log() && (commands_.has_value() ? run_commands(time) : load_copy());
@@ -259,9 +267,14 @@ bool SourceLink::load_copy() {
   if (!loader_->has_all_keys()) return false;
   if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database(), skipped_);
   if (loader_->has_module_data()) {
-    if (!indexes_.has_value()) indexes_.emplace(node_.tasks(), state_.address);
+    if (!indexes_.has_value()) indexes_.emplace(node_, state_.address, loader_->indexes());
     if (!indexes_->poll_done()) return false;
     if (indexes_->create_next(*session_)) return true;
+  }
+  // Before the first command, which may create a Bloom filter.
+  if (loader_->has_module_data() || may_have_unseen_modules(loader_->server())) {
+    if (!options_.has_value()) options_.emplace(node_);
+    if (!options_->poll(state_.address)) return false;
   }
   if (!loader_->load_script(*session_)) finish_copy();
   return true;

@@ -16,6 +16,7 @@
 #include "server/migration/source/source_commands.h"
 #include "server/migration/source/source_connection.h"
 #include "server/migration/source/source_indexes.h"
+#include "server/migration/source/source_options.h"
 #include "server/migration/source/source_state.h"
 
 namespace kvorum::server {
@@ -101,6 +102,7 @@ class SourceLink final : public ChannelListener {
   std::optional<CopyLoader> loader_;
   std::optional<SourceSession> session_;
   std::optional<SourceIndexes> indexes_;
+  std::optional<SourceOptions> options_;  // if the source may have modules
   std::optional<SourceCommands> commands_;
   bool commands_wait_ = false;  // commands_ holds input that it has not run yet
   // Records that are not committed yet, with the offsets that they reach.

@@ -16,7 +16,8 @@
 namespace kvorum::server {
 
 inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4, kRoleWatchSlot = 5,
-                               kOldServerProbeSlot = 6, kSourceIndexesSlot = 7;
+                               kOldServerProbeSlot = 6, kSourceIndexesSlot = 7,
+                               kSourceOptionsSlot = 8;
 
 class SourceProbe final : public ChannelListener {
  public:

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
@@ -13,6 +14,9 @@
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/shown_text.h"
 #include "server/engine/usable_databases.h"
+#include "server/migration/source/index_commands.h"
+#include "server/migration/source/search_obstacles.h"
+#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 
@@ -31,6 +35,14 @@ SourceSession::SourceSession(Node& node, const std::string& address, int databas
 SourceSession::~SourceSession() { node_.gates().forget(session_); }
 
 std::string SourceSession::run(resp::Arguments arguments) {
+  std::vector<std::string_view> renamed;
+  arguments = with_public_name(arguments, renamed);
+  if (is_index_command(arguments) && SearchObstacles::can_be_stored(node_))
+    return follow_index_command(node_, *this, arguments);
+  if (is_word(arguments[0], "FLUSHALL") ||
+      (is_word(arguments[0], "FLUSHDB") && database() == storage::kIndexedDatabase)) {
+    SearchObstacles(node_).clear();  // it drops all indexes
+  }
   // Redis up to 6.2 sends a script once, and then its SHA-1. By then another node may lead.
   if (arguments.size() > 1 && is_word(arguments[0], "EVAL")) {
     const std::array<std::string_view, 3> load = {"SCRIPT", "LOAD", arguments[1]};
@@ -53,7 +65,7 @@ std::string SourceSession::skip(const SkippedKey& key) {
   return error;
 }
 
-std::string SourceSession::run_one(resp::Arguments arguments) {
+std::string SourceSession::run_one(resp::Arguments arguments, std::string* refusal) {
   static const auto kLongestRecord =
       static_cast<uint64_t>(OptionTable::find("max-record-bytes")->maximum);
   std::string error;
@@ -68,7 +80,11 @@ std::string SourceSession::run_one(resp::Arguments arguments) {
     node_.clock().set_replays(true);
     error = run_replayed(node_, session_, *command, arguments);
     node_.clock().set_replays(false);
-    if (keys.refused()) error = keys.take_back();
+    if (keys.refused()) {
+      error = keys.take_back();
+    } else if (refusal != nullptr) {
+      *refusal = std::exchange(error, {});
+    }
     keys.changes().set_max_record_bytes(node_.options().values().max_record_bytes);
   }
   if (error.empty()) return error;

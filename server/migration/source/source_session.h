@@ -18,6 +18,11 @@ class SourceSession final : private SessionOwner {
   // Runs the command and adds its changes to the open record. Returns the error, or empty. An error
   // abandons the open record.
   [[nodiscard]] std::string run(resp::Arguments arguments);
+  // The same, but an error of the command's own, after which it has changed nothing, goes to
+  // `refusal`, and the record stays.
+  [[nodiscard]] std::string attempt(resp::Arguments arguments, std::string& refusal) {
+    return run_one(arguments, &refusal);
+  }
   // Seals the open record, and serves the clients that are blocked on its keys.
   void seal();
   // Abandons the open record, if there is one.
@@ -26,7 +31,7 @@ class SourceSession final : private SessionOwner {
 
  private:
   void session_ready(Session& /*session*/) override {}
-  [[nodiscard]] std::string run_one(resp::Arguments arguments);
+  [[nodiscard]] std::string run_one(resp::Arguments arguments, std::string* refusal = nullptr);
   [[nodiscard]] std::string skip(const SkippedKey& key);
 
   Node& node_;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/shown_text.h"
 #include "server/engine/usable_databases.h"
+#include "server/migration/source/search_obstacles.h"
 
 namespace kvorum::server {
 
@@ -105,6 +106,14 @@ std::string SwitchCheck::sentinel_obstacle() const {
       addresses.empty() ? "" : ")", ", and wait for source_sentinels:0 in INFO replication");
 }
 
+std::string SwitchCheck::search_obstacle() const {
+  const std::string obstacles = describe_search_obstacles(task_.keyspace());
+  if (obstacles.empty() || task_.options.source_skip_unsupported) return {};
+  return base::concat("searches would differ from the source's: ", obstacles,
+                      ". Change that at the source, or set source-skip-unsupported to yes and "
+                      "switch by hand (docs/migrate/migrating.md)");
+}
+
 std::string SwitchCheck::way_back_obstacle() const {
   constexpr std::string_view kByHand =
       ", or switch by hand, without a way back (docs/migrate/migrating.md)";
@@ -130,6 +139,7 @@ std::string SwitchCheck::way_back_obstacle() const {
 
 std::string SwitchCheck::obstacle() const {
   if (sentinels() > 0) return sentinel_obstacle();
+  if (std::string why = search_obstacle(); !why.empty()) return why;
   // Around a failover, Sentinels reconnect, and for a moment the new master counts none.
   const bool expected = ever_watched_ || !task_.options.sentinel_name.empty();
   if (expected && listened_us_ < kTwoHellosUs) {

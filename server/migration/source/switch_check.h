@@ -39,9 +39,10 @@ class SwitchCheck {
   [[nodiscard]] std::optional<int64_t> clock_ahead_ms() const;
   // Why the source must not become this cluster's replica now, and what to do; empty: it may.
   [[nodiscard]] std::string obstacle() const;
-  // The parts of obstacle() that concern known Sentinels, and the clock.
+  // The parts of obstacle() that concern known Sentinels, the clock, and search.
   [[nodiscard]] std::string sentinel_obstacle() const;
   [[nodiscard]] std::string clock_obstacle() const;
+  [[nodiscard]] std::string search_obstacle() const;
 
  private:
   [[nodiscard]] std::string way_back_obstacle() const;

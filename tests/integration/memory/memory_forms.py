@@ -343,6 +343,8 @@ end)""", [
                  for number in range(300)]),
     *(form(f"{command} {{index}}{'a' * 1000} i", times=900, tolerates="already exists")
       for command in ("FT.ALIASADD", "FT._ALIASADDIFNX", "FT.ALIASUPDATE")),
+    form("FT.ALIASLIST i", times=400, lingers=True,
+         before=[(f"FT._ALIASADDIFNX {number:01000} i",) for number in range(300)]),
     form("HSET h{i} w", Long("a b ")),
 ], setup=((f"FT.CREATE i PREFIX 1 h {SCHEMA}",),))
 

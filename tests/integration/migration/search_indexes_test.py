@@ -1,14 +1,18 @@
-"""A migration brings the source's search indexes along. No Redis at hand has search, so the source
-is made up here: it sends a copy with data of a module, and passes every other connection on to a
-kvorum, whose FT.INFO has Redis's form. See migration_fixture.py."""
+"""A migration brings the source's search indexes along. The sources here need no module: one
+replays what a Redis 8 has sent (record_search_source.py), one answers in valkey-search's form, and
+one passes its questions on to a kvorum. See migration_fixture.py."""
 
 import contextlib
+import json
+import os
 import socket
+import subprocess
 import threading
 import unittest
 
 from integration.migration import module_types_test
-from integration.migration_fixture import as_map, encode_command, replication, wait_for
+from integration.migration.record_search_source import RECORDING, read_reply
+from integration.migration_fixture import Refused, as_map, encode_command, replication, wait_for
 
 MODULE_DATA = b"\xf7\x01\x02\x01\x00"
 HASH = b"\x04\x03k:1\x02\x01t\x03A;b\x01x\x07H\xc3\xa4user"
@@ -20,6 +24,86 @@ DEFINITIONS = (
     "documents ON JSON SCORE 0 SCORE_FIELD $.s NOOFFSETS SCHEMA $.a[*] AS a TAG $.b TEXT NOSTEM"
     " $.v AS v VECTOR HNSW 8 TYPE FLOAT16 DIM 3 DISTANCE_METRIC COSINE M 7 INDEXMISSING"
     " $.w VECTOR FLAT 6 TYPE FLOAT64 DIM 2 DISTANCE_METRIC IP")
+
+RECORDED = {name: text.encode("latin-1")
+            for name, text in json.loads(RECORDING.read_text()).items()}
+VALKEY_ATTRIBUTES = [
+    "identifier t attribute tag user_indexed_memory 5 type TAG SEPARATOR ; CASESENSITIVE 0 size 1"
+    " SORTABLE 0 UNF 0".split(),
+    "identifier u attribute u type TAG SEPARATOR , CASESENSITIVE size 1".split(),
+    "identifier n attribute n type NUMERIC size 0 SORTABLE 1".split(),
+    "identifier x attribute x type TEXT WITH_SUFFIX_TRIE 0 NO_STEM 1 WEIGHT 1".split(),
+    [*"identifier v attribute v type VECTOR index".split(),
+     ["capacity", 10240, "dimensions", 3, *"distance_metric L2 size 0 data_type FLOAT32".split(),
+      "algorithm", ["name", "HNSW", "m", 8, "ef_construction", 100, "ef_runtime", 10]]],
+    [*"identifier w attribute w type VECTOR index".split(),
+     ["dimensions", 2, *"distance_metric IP data_type FLOAT32".split(),
+      "algorithm", ["name", "FLAT", "block_size", 1024]]]]
+VALKEY_DEFINITION = (
+    "i PREFIX 1 k: SCHEMA t AS tag TAG SEPARATOR ; u TAG CASESENSITIVE n NUMERIC SORTABLE"
+    " x TEXT NOSTEM v VECTOR HNSW 10 TYPE FLOAT32 DIM 3 DISTANCE_METRIC L2 M 8 EF_CONSTRUCTION 100"
+    " w VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC IP")
+
+
+def encoded(value):
+    if isinstance(value, list):
+        return b"*%d\r\n" % len(value) + b"".join(map(encoded, value))
+    if isinstance(value, int):
+        return b":%d\r\n" % value
+    return b"$%d\r\n%s\r\n" % (len(value), value.encode())
+
+
+def commands(*lines):
+    return b"".join(encode_command(line.encode().split()) for line in lines)
+
+
+def compare(source, copy):
+    return subprocess.run(
+        [os.environ["KVORUM_COMPARE"], f"127.0.0.1:{source.port}", f"127.0.0.1:{copy.port}"],
+        capture_output=True, text=True, timeout=120)
+
+
+def obstacles(node):
+    return replication(node).get("source_search_obstacles", "")
+
+
+def option(node, name):
+    return node.ask("CONFIG", "GET", name)[1]
+
+
+class ScriptedSource:
+    """It has a fixed answer for each question, and a copy under the name "copy"."""
+
+    def __init__(self, test, answers):
+        self.answers, self.replica = dict(answers), None
+        self.listener = test.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.port = self.listener.getsockname()[1]
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while link := self.listener.accept()[0]:
+                threading.Thread(target=self.serve, args=[link], daemon=True).start()
+
+    def serve(self, link):
+        with contextlib.suppress(OSError), link, link.makefile("rb") as file:
+            while file.peek(1):
+                question = b" ".join(read_reply(file).split(b"\r\n")[2::2]).decode()
+                if question.startswith("PSYNC"):
+                    copy, self.replica = self.answers["copy"], link
+                    link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (b"a" * 40, len(copy), copy))
+                elif not question.startswith("REPLCONF ACK"):
+                    greets = question.startswith(("PING", "REPLCONF"))
+                    link.sendall(self.answers.get(
+                        question, b"+OK\r\n" if greets else b"-ERR unknown command\r\n"))
+
+    def send(self, node, stream, mark):
+        self.replica.sendall(stream)
+        wait_for(lambda: node.ask("GET", "mark") == mark.encode(), f"it has run {mark}")
+
+    def replay(self, node, *steps):
+        for step in steps:
+            self.send(node, RECORDED[step], step)
 
 
 def copy_between(source, target):
@@ -35,10 +119,10 @@ def definition(node, name):
 
 
 class SearchIndexes(module_types_test.ModuleTypesTest):
-    def source(self, behind, *commands):
+    def source(self, behind, *lines):
         """Returns its port."""
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        stream = b"".join(encode_command(line.encode().split()) for line in commands)
+        stream = commands(*lines)
 
         def serve():
             with contextlib.suppress(OSError), listener.accept()[0] as link:
@@ -56,8 +140,8 @@ class SearchIndexes(module_types_test.ModuleTypesTest):
         threading.Thread(target=serve, daemon=True).start()
         return listener.getsockname()[1]
 
-    def follow_until_marked(self, node, behind, *commands):
-        node.ask("REPLICAOF", "127.0.0.1", self.source(behind, *commands, "SET mark 1"))
+    def follow_until_marked(self, node, behind, *lines):
+        node.ask("REPLICAOF", "127.0.0.1", self.source(behind, *lines, "SET mark 1"))
         wait_for(lambda: replication(node)["source_phase"] == "following" and
                  node.ask("GET", "mark") == b"1", "it has run the source's commands")
 
@@ -88,19 +172,128 @@ class SearchIndexes(module_types_test.ModuleTypesTest):
                  "FT._CREATEIFNX i SCHEMA other TAG", "FT._DROPINDEXIFX i _FORCEKEEPDOCS",
                  "FT._CREATEIFNX i SCHEMA new TAG", "HSET kept new a")
         path = self.directory / "appendonly.aof"
-        path.write_bytes(b"".join(encode_command(line.encode().split()) for line in lines))
+        path.write_bytes(commands(*lines))
         node = self.imported(path)
         self.assertEqual(node.ask("KEYS", "*"), [b"kept"])
         self.assertEqual(node.ask("FT.SEARCH", "i", "@new:{a}", "NOCONTENT", "DIALECT", 2),
                          [1, b"kept"])
 
-    def test_without_the_right_the_keys_come_and_a_warning_names_the_commands(self):
+    def test_without_the_right_the_keys_come_and_the_obstacle_names_the_command(self):
         behind, node = self.node(), self.node()
         behind.ask("FT.CREATE", "i", "SCHEMA", "t", "TAG")
         behind.ask("ACL", "SETUSER", "default", "-@search")
         self.follow_until_marked(node, behind)
-        node.wait_for_line("the source's search indexes cannot be read by FT._LIST and FT.INFO")
+        self.assertIn("FT._LIST cannot list the indexes: NOPERM", obstacles(node))
         self.assertEqual((node.ask("FT._LIST"), node.ask("EXISTS", "k:1")), ([], 1))
+
+    def test_compare_names_an_index_and_an_alias_that_the_copy_lacks(self):
+        node, peer = self.node(), self.peer()
+        node.ask_all(["SET", "k", 1], ["FT.CREATE", "i", "SCHEMA", "t", "TAG"],
+                     ["FT.ALIASADD", "a", "i"])
+        self.follow(peer, node)
+        done = compare(node, peer)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn('different: index "i": missing in the copy', done.stdout)
+        self.assertIn('different: alias "a": "i" at the source, none in the copy', done.stdout)
+
+
+class ScriptedSources(module_types_test.ModuleTypesTest):
+    def follow_scripted(self, answers):
+        node, source = self.node(), ScriptedSource(self, answers)
+        self.follow(node, source)
+        return node, source
+
+    def check_changes(self, node):
+        self.assertEqual([node.ask("FT.ALIASLIST", each) for each in ("new", "next")],
+                         [[], [b"moved"]])
+        for index in "new", "moved":
+            self.assertEqual(node.ask("FT.SEARCH", index, "@n:[1 1]", "NOCONTENT"), [1, b"n:1"])
+        self.assertEqual([node.ask("EXISTS", key) for key in ("a:1", "b:1", "c:1")], [0, 0, 1])
+
+    def test_redis_8_brings_indexes_aliases_and_options(self):
+        node, source = self.follow_scripted(RECORDED)
+        self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first", b"second"])
+        self.assertEqual(node.ask("FT.SEARCH", "first", "@tag:{A} haus", "NOCONTENT"), [1, b"k:1"])
+        self.assertEqual((option(node, "search-default-dialect"), option(node, "search-timeout")),
+                         (b"2", b"5000"))
+        source.replay(node, "drops", "changes")
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes", b"new", b"next"])
+        self.check_changes(node)
+        self.assertEqual(obstacles(node), "")
+        self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
+
+    def test_the_append_only_file_of_redis_8_is_imported(self):
+        path = self.directory / "appendonly.aof"
+        path.write_bytes(RECORDED["append-only file"])
+        node = self.imported(path)
+        self.assertEqual(node.ask("FT._LIST"), [b"new", b"next"])
+        self.check_changes(node)
+
+    def test_what_the_copy_cannot_bring_is_an_obstacle_until_the_source_drops_it(self):
+        node, source = self.follow_scripted(RECORDED)
+        for text in ('"synonyms" has synonyms', '"temporary" is TEMPORARY', '"phonetic" has a PHO',
+                     '"filtered" is left out', 'alias "third" of "filtered" is left out'):
+            self.assertIn(text, obstacles(node))
+            self.assertIn(text, replication(node)["source_switch_obstacle"])
+        with self.assertRaisesRegex(Refused, "has synonyms"):
+            node.ask("REPLICAOF", "NO", "ONE")
+        source.replay(node, "drops")
+        self.assertEqual(obstacles(node), "")
+
+    def test_what_a_command_cannot_bring_is_an_obstacle_that_survives_a_restart(self):
+        node, source = self.follow_scripted(RECORDED)
+        source.replay(node, "drops", "changes", "obstacles")
+        self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
+        source.listener.shutdown(socket.SHUT_RDWR)
+        self.restart(node)
+        for text in ('"next" has synonyms', '"late" is left out', '"new" has missed a change',
+                     'alias "second" of "late"'):
+            self.assertIn(text, obstacles(node))
+
+    def test_a_flush_at_the_source_ends_the_obstacles(self):
+        node, source = self.follow_scripted(RECORDED)
+        source.replay(node, "flush")
+        self.assertEqual((obstacles(node), node.ask("FT._LIST")), ("", []))
+
+    def test_an_operator_can_accept_the_obstacles(self):
+        node, _ = self.follow_scripted(RECORDED)
+        node.ask("CONFIG", "SET", "source-skip-unsupported", "yes")
+        self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
+
+    def test_later_changes_of_options_are_followed_or_are_an_obstacle(self):
+        node, source = self.follow_scripted(RECORDED)
+        source.answers["CONFIG GET search-*"] = encoded(
+            "search-min-prefix 1 search-min-stem-len 3".split())
+        wait_for(lambda: "search-min-stem-len 3" in obstacles(node), "it is an obstacle")
+        self.assertEqual(option(node, "search-min-prefix"), b"1")
+
+    def test_redis_stack_7_brings_its_options(self):
+        node, _ = self.follow_scripted({
+            "copy": COPY,
+            "INFO modules": encoded("module:name=search,ver=21005,api=1\r\n"
+                                    "module:name=bf,ver=20802,api=1\r\n"),
+            "FT.CONFIG GET *": encoded([["DEFAULT_DIALECT", "3"], ["MAXSEARCHRESULTS", "10000"]]),
+            "MODULE LIST": encoded([["name", "bf", "ver", 20802, "args", ["INITIAL_SIZE", "7"]]])})
+        names = "search-default-dialect", "search-default-scorer", "bf-initial-size"
+        self.assertEqual([option(node, name) for name in names], [b"3", b"TFIDF", b"7"])
+
+    def test_valkey_search_brings_its_indexes(self):
+        node, source = self.follow_scripted({
+            "copy": COPY,
+            "INFO modules": encoded("module:name=search,ver=10200,api=1\r\n"),
+            "FT._LIST": encoded(["i"]),
+            "FT.INFO i": encoded([
+                "index_name", "i", "index_definition",
+                ["key_type", "HASH", "prefixes", ["k:"], "default_score", "1"],
+                "attributes", VALKEY_ATTRIBUTES, "min_stem_size", 4, "language", "english"])})
+        expected = self.node()
+        expected.ask("FT.CREATE", *VALKEY_DEFINITION.split())
+        self.assertEqual(definition(node, "i"), definition(expected, "i"))
+        self.assertEqual(option(node, "search-default-dialect"), b"2")
+        # The source may have run these before it has answered FT.INFO.
+        source.send(node, commands("FT.DROPINDEX gone", f"FT.CREATE {VALKEY_DEFINITION}",
+                                   "SET mark done"), "done")
+        self.assertEqual((node.ask("FT._LIST"), obstacles(node)), ([b"i"], ""))
 
 
 if __name__ == "__main__":

@@ -53,7 +53,7 @@ class Skipping(MigrationTest):
         self.assertNotIn("source_switch_obstacle", replication(node))
 
     def test_a_command_that_may_change_other_data_still_stops_the_move(self) -> None:
-        for line in ("MODULE.WRITE a 1", "NEWCOMMAND x y", "FT.SYNUPDATE index 1 word"):
+        for line in ("MODULE.WRITE a 1", "NEWCOMMAND x y", "FT.ADD index key 1"):
             with self.subTest(line):
                 node = self.migrate(line.encode().split())
                 self.wait_for_trouble(node, line.split()[0] + " cannot be taken")

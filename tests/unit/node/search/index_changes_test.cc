@@ -36,6 +36,8 @@ TEST_F(IndexChanges, AnAliasStandsForItsIndex) {
 FT.ALIASADD a i -> +OK
 FT.SEARCH a * LIMIT 0 0 -> *1 :2
 FT._LIST -> *2 +empty +i
+FT.ALIASLIST empty -> *0
+FT.ALIASLIST a -> -a: no such index
 FT.ALIASADD a empty -> -Alias already exists
 FT.ALIASADD b a -> -Unknown index name (or name is an alias itself)
 FT.ALIASADD empty i -> -Alias conflicts with an existing index name
