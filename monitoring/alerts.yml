@@ -137,7 +137,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Searches in {{ $labels.job }} miss {{ $value }} keys that failed to index; FT.INFO has the reason"
+          summary: "In {{ $labels.job }}, a field of {{ $value }} keys failed to index; FT.INFO has the reason"
 
       - alert: KvorumIndexBuildSlow
         expr: kvorum_search_indexes{state="building"} > 0

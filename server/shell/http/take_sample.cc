@@ -238,7 +238,7 @@ void sample_search(Node& node, Sample& out) {
   out.add("kvorum_search_memory_bytes", figures.bytes, "Memory of all search indexes.");
   out.add("kvorum_search_keys", figures.keys, "Keys, once for each of their indexes.");
   out.add("kvorum_search_failed_keys", figures.failed_keys,
-          "Keys that an index leaves out, as a value does not fit its field.");
+          "Keys with a value that does not fit its field of an index.");
   out.add("kvorum_search_keys_to_index", figures.keys_to_index,
           "Keys whose values an index has yet to read.");
   out.add("kvorum_search_vectors_to_link", figures.vectors_to_link,
