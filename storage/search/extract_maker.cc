@@ -157,7 +157,7 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
   if (value_bytes_ > kMaxIndexedBytes)
     return absl::OutOfRangeError("The indexed fields of a key are limited to 64 MiB");
   if (field.sortable && field.type != FieldType::kNumeric && sort_cell_.empty())
-    sort_cell_ = base::concat("$", field.sorts_as_written ? std::string(value) : to_lower(value));
+    sort_cell_ = base::concat("$", field.sorts_as_written ? std::string(value) : fold_case(value));
   std::optional<double> number;
   if (field.type == FieldType::kNumeric) {
     number = parse_real(value);

@@ -21,8 +21,12 @@ std::string printed(double number, Format... format) {
 
 std::optional<double> parse_real(std::string_view text) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
+  const bool is_hexadecimal =
+      text.size() > 2 && (text.starts_with("0x") || text.starts_with("0X")) && text[2] != '-';
   double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  const auto [end, error] =
+      std::from_chars(text.data() + (is_hexadecimal ? 2 : 0), text.data() + text.size(), value,
+                      is_hexadecimal ? std::chars_format::hex : std::chars_format::general);
   if (error != std::errc() || end != text.data() + text.size() || std::isnan(value))
     return std::nullopt;
   return value == 0 ? 0 : value;  // not -0

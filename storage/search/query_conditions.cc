@@ -86,7 +86,8 @@ Query empty_text_query(TokenReader& in, TextFields fields) {
   const auto indexes_empty = [&](const Field& field) {
     return (field.bit & fields) != 0 && field.index_empty;
   };
-  if (fields != kAllTextFields && std::ranges::none_of(in.definition.fields, indexes_empty))
+  if (fields != kAllTextFields && fields != 0 &&
+      std::ranges::none_of(in.definition.fields, indexes_empty))
     in.fail(kNeedsIndexEmpty);
   return word_query({}, fields);
 }

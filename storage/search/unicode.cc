@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <utility>
 
+#include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
 
@@ -23,30 +25,48 @@ std::pair<utf8proc_int32_t, size_t> decode_letter(std::string_view text) {
   return bytes > 0 ? std::pair(letter, static_cast<size_t>(bytes)) : std::pair(-1, size_t{1});
 }
 
-}  // namespace
+void append_letter(utf8proc_int32_t letter, std::string& out) {
+  std::array<utf8proc_uint8_t, kLongestLetter> encoded{};
+  out.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(letter, encoded.data()));
+}
 
-void make_lower(std::string& text) {
+// append(letter, out) gives a letter's replacement, which for ASCII is its lower case.
+void replace_letters(std::string& text, auto append) {
   unsigned all_bits = 0;
   for (char& c : text) {
     all_bits |= static_cast<unsigned char>(c);
     c = base::lower(c);
   }
   if (all_bits < 0x80) return;
-  std::string lower;
+  std::string replaced;
   base::LongLoop loop;
   for (std::string_view rest = text; !rest.empty(); loop.step()) {
     const auto [letter, bytes] = decode_letter(rest);
-    if (letter < 0) {
-      lower += rest.front();
-    } else {
-      const utf8proc_int32_t small = utf8proc_tolower(letter);
-      std::array<utf8proc_uint8_t, kLongestLetter> encoded{};
-      const utf8proc_ssize_t size = utf8proc_encode_char(small, encoded.data());
-      lower.append(encoded.begin(), encoded.begin() + size);
-    }
+    letter < 0 ? replaced.push_back(rest.front()) : append(letter, replaced);
     rest.remove_prefix(bytes);
   }
-  text = std::move(lower);
+  text = std::move(replaced);
+}
+
+}  // namespace
+
+void make_lower(std::string& text) {
+  replace_letters(text, [](utf8proc_int32_t letter, std::string& out) {
+    append_letter(utf8proc_tolower(letter), out);
+  });
+}
+
+std::string fold_case(std::string_view text) {
+  std::string folded(text);
+  replace_letters(folded, [](utf8proc_int32_t letter, std::string& out) {
+    std::array<utf8proc_int32_t, 3> letters{};  // Unicode folds none to more
+    int unused_class = 0;
+    const utf8proc_ssize_t count = utf8proc_decompose_char(
+        letter, letters.data(), std::ssize(letters), UTF8PROC_CASEFOLD, &unused_class);
+    CHECK(count > 0 && count <= std::ssize(letters));
+    for (const utf8proc_int32_t each : letters | std::views::take(count)) append_letter(each, out);
+  });
+  return folded;
 }
 
 std::string to_lower(std::string_view text) {

@@ -29,6 +29,15 @@ void reply_as_scalar(resp::ReplyWriter& reply, std::string_view value) {
   }
 }
 
+// As written if it is none.
+void reply_as_number(resp::ReplyWriter& reply, std::string_view text) {
+  // An id of 19 digits keeps them all.
+  if (const auto integer = base::parse_integer<int64_t>(text))
+    return reply.bulk(std::to_string(*integer));
+  const std::optional<double> number = search::parse_real(text);
+  number.has_value() ? reply.bulk(search::text_of_stored(*number)) : reply.bulk(text);
+}
+
 }  // namespace
 
 SearchContents::SearchContents(const search::Definition& definition, const search::Request& request,
@@ -102,11 +111,8 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
     if (place.at_end()) continue;
     const std::string_view value = place.row().value;
     if (!budget_.may_allocate(2 * value.size())) break;
-    const auto number = column.is_number ? search::parse_real(value) : std::nullopt;
-    // An id of 19 digits keeps them all.
-    const bool as_written = !number.has_value() || base::parse_integer<int64_t>(value).has_value();
     reply.bulk(column.name);
-    as_written ? reply.bulk(value) : reply.bulk(search::text_of_stored(*number));
+    column.is_number ? reply_as_number(reply, value) : reply.bulk(value);
     ++pairs;
   }
   if (request_.returned.has_value() || !budget_.may_allocate(2 * hash.entry.value_bytes()))

@@ -109,7 +109,7 @@ Value Loader::of_hash_field(const Load& load, const IndexedValue& hash) {
     return number.has_value() ? *number : of_failed_field(load, of_text(text));
   }
   if (!is_in_lower_case(load)) return of_text(text);
-  return budget_.may_allocate(text.size()) ? of_text(to_lower(text)) : Value();
+  return budget_.may_allocate(text.size()) ? of_text(fold_case(text)) : Value();
 }
 
 Value Loader::of_whole_hash(const IndexedValue& hash) {

@@ -82,12 +82,13 @@ class Sorter final : public Stage {
     Row row;
     uint64_t number;
   };
-  // As in Redis, null is last in both directions, and ties follow the direction of the last key.
+  // As in Redis, a missing value is last in both directions, and ties follow the direction of the
+  // last key.
   struct ComesBefore {
     bool operator()(const Numbered& a, const Numbered& b) const {
       for (const SortKey& key : *keys) {
         const Value &x = a.row[key.slot], &y = b.row[key.slot];
-        if (x.is_null() != y.is_null()) return y.is_null();
+        if (x.is_missing() != y.is_missing()) return y.is_missing();
         const std::weak_ordering order = compare_values(x, y);
         if (std::is_neq(order)) return key.descending ? std::is_gt(order) : std::is_lt(order);
       }

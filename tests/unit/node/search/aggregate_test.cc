@@ -255,6 +255,11 @@ FT.AGGREGATE no_dot @t:{b} LOAD 3 $n AS n -> *2 :1 *2 n 9007199254740993)");
                   .ends_with("*2\r\n$1\r\n$\r\n" + run({"JSON.GET", "d1"})));
 }
 
+TEST_F(Aggregates, TheGroupWithoutAValueSortsAsTheLeast) {
+  check(R"(FT.AGGREGATE i * GROUPBY 1 @t SORTBY 1 @t -> *4 :3 *2 t nil *2 t a *2 t b
+FT.AGGREGATE i * GROUPBY 1 @t SORTBY 2 @t DESC -> *4 :3 *2 t b *2 t a *2 t nil)");
+}
+
 TEST_F(Aggregates, EveryTagOfADocumentIsCounted) {
   check(R"(JSON.SET d1 $ {"t":["red","steel","red"]} -> +OK
 JSON.SET d2 $ {"t":["steel"]} -> +OK)");
