@@ -1,9 +1,10 @@
-// What a dump says about the indexes of Redis's search module, as far as FT.INFO does not show it.
+// The definitions of search indexes in a dump, as Redis's search module 2.6 to 8.12 saves them.
 // One thread.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "storage/rdb/rdb_input.h"
@@ -12,20 +13,24 @@ namespace kvorum::storage {
 
 struct RdbIndex {
   std::string name = {};
+  // Of FT.CREATE, after the name. They include what kvorum lacks, so that it refuses them.
+  std::vector<std::string> arguments = {};
+  // What the arguments leave out, such as "has synonyms". A constant; empty: nothing.
+  std::string_view unsupported = {};
   std::vector<std::string> aliases = {};
-  bool is_temporary = false, has_synonyms = false, has_phonetic_field = false;
 };
 
 struct RdbIndexes {
-  // kUnreadable: the module has written a layout that is not known.
-  enum class State : uint8_t { kAbsent, kRead, kUnreadable };
+  // kUnreadable: Redis's module has written a layout that is not known. kOfValkey: valkey-search
+  // has saved indexes, which are not read.
+  enum class State : uint8_t { kAbsent, kRead, kUnreadable, kOfValkey };
 
   State state = State::kAbsent;
   std::vector<RdbIndex> all = {};
 };
 
-// Takes what a module has saved besides its values, and skips it unless it is the search module's
-// list of indexes. False: damaged; the input's status says where.
-[[nodiscard]] bool take_module_data(RdbInput& input, RdbIndexes& indexes);
+// Takes what a module has saved besides its values. Unless that is a list of indexes, it is skipped
+// and counted in `other_parts`. False: damaged; the input's status says where.
+[[nodiscard]] bool take_module_data(RdbInput& input, RdbIndexes& indexes, uint64_t& other_parts);
 
 }  // namespace kvorum::storage

@@ -124,8 +124,7 @@ bool RdbReader::take_mark(RdbMark mark, RdbKey& key) {
       ++facts_.old_functions;
       return skip_old_function(input_);
     case RdbMark::kModuleData:
-      ++facts_.module_parts;
-      return take_module_data(input_, indexes_);
+      return take_module_data(input_, indexes_, facts_.module_parts);
     case RdbMark::kIdleTime:
       return input_.take_length(ignored);
     case RdbMark::kFrequency:

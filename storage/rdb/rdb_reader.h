@@ -27,7 +27,7 @@ struct RdbFacts {
   uint64_t saved_s = 0;             // Unix time when it was begun; 0: it does not say
   bool aof_base = false;            // what was written later is in append-only files beside it
   uint64_t old_functions = 0;       // skipped libraries of release candidates of Redis 7.0
-  uint64_t module_parts = 0;        // data of modules, not of keys, that were skipped
+  uint64_t module_parts = 0;        // skipped data of modules, other than keys and indexes
   uint64_t stream_database = 0;     // the one that is selected when a replica's commands begin
   bool unchecked = false;           // it has no checksum; known at the end
   std::string script_numbers = {};  // only kvorum's own dumps say it

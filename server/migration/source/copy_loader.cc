@@ -201,7 +201,9 @@ std::string CopyLoader::finish(SourceSession& session) {
   return {};
 }
 
-bool CopyLoader::has_module_data() const { return rest_->module_data; }
+bool CopyLoader::has_module_data() const {
+  return rest_->module_data || rest_->indexes.state != storage::RdbIndexes::State::kAbsent;
+}
 
 const storage::RdbIndexes& CopyLoader::indexes() const { return rest_->indexes; }
 

@@ -1,8 +1,8 @@
 #include "server/migration/source/source_indexes.h"
 
 #include <utility>
+#include <vector>
 
-#include "base/text.h"
 #include "resp/index_info.h"
 #include "resp/request.h"
 #include "server/engine/shown_text.h"
@@ -18,11 +18,10 @@ SourceIndexes::SourceIndexes(Node& node, const std::string& address,
     : node_(node),
       channel_(node.host(), LinkKind::kMigration, kSourceIndexesSlot, *this),
       heard_us_(node.clock().patience_us()),
-      awaits_list_(in_copy.state != storage::RdbIndexes::State::kRead) {
-  for (const storage::RdbIndex& each : in_copy.all) asked_.push_back({.in_copy = each});
+      defined_(in_copy.all.begin(), in_copy.all.end()) {
+  if (in_copy.state == storage::RdbIndexes::State::kRead) return;
   if (in_copy.state == storage::RdbIndexes::State::kUnreadable)
     obstacle_ = "the copy has aliases, synonyms and TEMPORARY in a format that is not known";
-  if (!awaits_list_ && asked_.empty()) return;
   channel_.dial(address, {.max_depth = 8, .max_elements = 1 << 18, .max_bulk_bytes = 1 << 20});
 }
 
@@ -30,13 +29,8 @@ void SourceIndexes::connected() {
   const Options& options = node_.options().values();
   std::string commands;
   awaits_login_ = write_login(options.master_user, options.master_auth, commands);
-  if (awaits_list_) resp::append_request(commands, {"FT._LIST"});
-  ask_for_definitions(std::move(commands));
-}
-
-void SourceIndexes::ask_for_definitions(std::string commands) {
-  for (const Index& each : asked_) resp::append_request(commands, {"FT.INFO", each.in_copy.name});
-  if (!commands.empty()) channel_.send(std::move(commands));
+  resp::append_request(commands, {"FT._LIST"});
+  channel_.send(std::move(commands));
 }
 
 void SourceIndexes::received(std::string_view bytes) {
@@ -52,17 +46,20 @@ void SourceIndexes::take(const resp::Reply& reply) {
     // A source without search does not know FT._LIST. That is no error.
     if (failed && !reply.text.starts_with("ERR unknown command")) return give_up(reply.text);
     awaits_list_ = false;
-    for (const resp::Reply& name : reply.elements)
-      asked_.push_back({.in_copy = {.name = name.text}});
-    ask_for_definitions({});
-  } else {
-    Index& index = answered_.emplace_back(std::move(asked_.front()));
-    asked_.pop_front();
-    if (failed) {
-      index.error = reply.text;
-    } else {
-      index.definition = resp::read_index_info(reply).arguments;
+    std::string commands;
+    for (const resp::Reply& name : reply.elements) {
+      asked_.push_back(name.text);
+      resp::append_request(commands, {"FT.INFO", name.text});
     }
+    if (!commands.empty()) channel_.send(std::move(commands));
+  } else {
+    if (failed) {
+      undefined_[asked_.front()] = reply.text;
+    } else {
+      defined_.push_back(
+          {.name = asked_.front(), .arguments = resp::read_index_info(reply).arguments});
+    }
+    asked_.pop_front();
   }
   if (asked_.empty()) channel_.hang_up();
 }
@@ -70,8 +67,7 @@ void SourceIndexes::take(const resp::Reply& reply) {
 void SourceIndexes::give_up(std::string_view reason) {
   channel_.hang_up();
   if (awaits_list_) obstacle_ = "FT._LIST cannot list the indexes: " + shown_text(reason);
-  for (; !asked_.empty(); asked_.pop_front())
-    answered_.emplace_back(std::move(asked_.front())).error = reason;
+  for (; !asked_.empty(); asked_.pop_front()) undefined_[asked_.front()] = reason;
 }
 
 bool SourceIndexes::poll_done() {
@@ -85,9 +81,14 @@ bool SourceIndexes::create_next(SourceSession& session) {
   if (!obstacle_.empty()) {
     SearchObstacles(node_).add(SearchObstacles::Subject::kSource, "indexes", obstacle_);
     obstacle_.clear();
-  } else if (!answered_.empty()) {
-    create(answered_.front(), session);
-    answered_.pop_front();
+  } else if (!undefined_.empty()) {
+    const auto first = undefined_.begin();
+    SearchObstacles(node_).add(SearchObstacles::Subject::kIndex, first->first,
+                               "is left out, as FT.INFO has failed: " + shown_text(first->second));
+    undefined_.erase(first);
+  } else if (!defined_.empty()) {
+    create(defined_.front(), session);
+    defined_.pop_front();
   } else {
     return false;
   }
@@ -95,27 +96,21 @@ bool SourceIndexes::create_next(SourceSession& session) {
   return true;
 }
 
-void SourceIndexes::create(const Index& index, SourceSession& session) {
-  const storage::RdbIndex& in_copy = index.in_copy;
+void SourceIndexes::create(const storage::RdbIndex& index, SourceSession& session) {
   const auto note = [&](std::string_view text) {
-    SearchObstacles(node_).add(SearchObstacles::Subject::kIndex, in_copy.name, text);
+    SearchObstacles(node_).add(SearchObstacles::Subject::kIndex, index.name, text);
   };
-  const auto run = [&](const std::vector<std::string_view>& command) {
-    const std::string error = follow_index_command(node_, session, command);
+  const auto run = [&](const std::vector<std::string_view>& words) {
+    const std::string error = follow_index_command(node_, session, words);
     if (!error.empty()) note("is left out: " + error);
     if (node_.log().record_open()) session.seal();  // an error would abandon the record
   };
-  if (index.definition.empty()) {
-    note("is left out, as FT.INFO has failed: " + shown_text(index.error));
-  } else {
-    std::vector<std::string_view> command = {"FT._CREATEIFNX", in_copy.name};
-    command.insert(command.end(), index.definition.begin(), index.definition.end());
-    run(command);
-  }
-  if (in_copy.is_temporary) note("is TEMPORARY, and would never expire here");
-  if (in_copy.has_synonyms) note("has synonyms");
-  if (in_copy.has_phonetic_field) note("has a PHONETIC field");
-  for (const std::string& alias : in_copy.aliases) run({"FT._ALIASADDIFNX", alias, in_copy.name});
+  std::vector<std::string_view> command = {"FT._CREATEIFNX", index.name};
+  command.insert(command.end(), index.arguments.begin(), index.arguments.end());
+  run(command);
+  if (!index.unsupported.empty()) note(index.unsupported);
+  if (node_.log().record_open()) session.seal();
+  for (const std::string& alias : index.aliases) run({"FT._ALIASADDIFNX", alias, index.name});
 }
 
 }  // namespace kvorum::server

@@ -1,13 +1,13 @@
-// Brings the source's search indexes along. Its copy has their fields in a private format, so an
-// extra connection asks for FT.INFO of each. That is later than the copy was made. The commands
-// after the copy still lead to the source's state (index_commands.h). Belongs to the loop.
+// Brings the source's search indexes along. If its copy has no definitions that can be read, an
+// extra connection asks for FT.INFO of each index. That is later than the copy was made. The
+// commands after the copy still lead to the source's state (index_commands.h). Belongs to the loop.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "server/engine/host/channel.h"
 #include "server/migration/source/source_session.h"
@@ -17,7 +17,7 @@ namespace kvorum::server {
 
 class SourceIndexes final : public ChannelListener {
  public:
-  // Dials, unless the copy says that there are no indexes.
+  // Dials, unless the copy has the definitions.
   SourceIndexes(Node& node, const std::string& address, const storage::RdbIndexes& in_copy);
 
   void connected() override;
@@ -31,24 +31,19 @@ class SourceIndexes final : public ChannelListener {
   bool create_next(SourceSession& session);
 
  private:
-  struct Index {
-    storage::RdbIndex in_copy = {};
-    std::vector<std::string> definition = {};  // empty: FT.INFO has failed
-    std::string error = {};
-  };
-
-  void ask_for_definitions(std::string commands);
   void take(const resp::Reply& reply);
   void give_up(std::string_view reason);
-  void create(const Index& index, SourceSession& session);
+  void create(const storage::RdbIndex& index, SourceSession& session);
 
   Node& node_;
   Channel channel_;
   int64_t heard_us_;  // TurnClock::patience_us()
   bool awaits_login_ = false;
-  bool awaits_list_;  // the copy does not name the indexes, so FT._LIST has to
-  std::deque<Index> asked_, answered_;
-  std::string obstacle_;  // that concerns all indexes
+  bool awaits_list_ = true;
+  std::deque<std::string> asked_;  // the names whose FT.INFO is awaited
+  std::deque<storage::RdbIndex> defined_;
+  std::map<std::string, std::string> undefined_;  // the error of FT.INFO, by name
+  std::string obstacle_;                          // that concerns all indexes
 };
 
 }  // namespace kvorum::server

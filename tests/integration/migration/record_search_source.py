@@ -22,7 +22,7 @@ HSET k:1 t A;b x Häuser
 FT.CREATE hashes PREFIX 2 k: l: LANGUAGE german SCORE 0.3 STOPWORDS 2 und oder SCHEMA \
     t AS tag TAG SEPARATOR ; CASESENSITIVE INDEXMISSING SORTABLE HASH TAG \
     x TEXT WEIGHT 2.5 INDEXEMPTY SORTABLE UNF n NUMERIC SORTABLE NOINDEX g GEO \
-    v VECTOR HNSW 8 TYPE FLOAT32 DIM 3 DISTANCE_METRIC COSINE M 7 INDEXMISSING
+    v VECTOR HNSW 10 TYPE FLOAT32 DIM 3 DISTANCE_METRIC COSINE M 7 EF_RUNTIME 44 INDEXMISSING
 FT.ALIASADD first hashes
 FT.ALIASADD second hashes
 FT.CREATE synonyms PREFIX 1 s: STOPWORDS 0 SCHEMA x TEXT
@@ -51,6 +51,9 @@ FT.CREATE next PREFIX 1 n: SCHEMA t TAG
 FT.ALIASUPDATE moved next
 FT.ALIASADD removed new
 FT.ALIASDEL removed
+FT.ALTER hashes SCHEMA ADD later TAG
+FT.ALIASDEL first
+FT.ALIASADD first hashes
 SELECT 3
 FT.ALTER next SCHEMA ADD n NUMERIC SORTABLE
 SELECT 0
@@ -76,6 +79,19 @@ FT.ALTER new SCHEMA ADD shape GEOSHAPE
 """,
     "flush": "FLUSHALL",
 }
+# Of the dump "all options".
+ALL_OPTIONS = (
+    "plain SCHEMA x TEXT t TAG n NUMERIC g GEO",
+    "hints PREFIX 2 a: b: NOFREQS NOFIELDS NOOFFSETS MAXTEXTFIELDS STOPWORDS 0 SCHEMA x TEXT",
+    "rule LANGUAGE italian SCORE 0.3 SCORE_FIELD s STOPWORDS 2 10 e NOHL SCHEMA x TEXT",
+    "fields SCHEMA a AS b TEXT NOSTEM WEIGHT 0.1 WITHSUFFIXTRIE INDEXEMPTY INDEXMISSING SORTABLE"
+    " c TEXT SORTABLE UNF NOINDEX d TAG SEPARATOR 7 CASESENSITIVE WITHSUFFIXTRIE SORTABLE"
+    " e TAG INDEXEMPTY SORTABLE f NUMERIC INDEXMISSING SORTABLE g GEO SORTABLE NOINDEX",
+    "vectors SCHEMA a VECTOR FLAT 8 TYPE FLOAT64 DIM 2 DISTANCE_METRIC IP BLOCK_SIZE 5"
+    " b VECTOR HNSW 10 TYPE FLOAT16 DIM 3 DISTANCE_METRIC COSINE M 7 EF_CONSTRUCTION 33"
+    " c VECTOR FLAT 6 TYPE BFLOAT16 DIM 4 DISTANCE_METRIC L2 INDEXMISSING"
+    " d VECTOR FLAT 6 TYPE INT8 DIM 5 DISTANCE_METRIC L2"
+    " e VECTOR HNSW 6 TYPE UINT8 DIM 6 DISTANCE_METRIC L2")
 
 
 def run_lines(server, lines):
@@ -106,6 +122,7 @@ def record(stack, source):
     while not (head := stream.readline().strip()):
         pass
     found["copy"] = stream.read(int(head[1:]))
+    directory = Path(source.ask("CONFIG", "GET", "dir")[1].decode())
     for step, lines in STEPS.items():
         source.ask("BGREWRITEAOF")
         wait_for(lambda: source.info("persistence")["aof_rewrite_in_progress"] == "0", "it ends")
@@ -114,8 +131,11 @@ def record(stack, source):
         while not found[step].endswith(b"mark\r\n$%d\r\n%s\r\n" % (len(step), step.encode())):
             found[step] += read_reply(stream)
         if step == "changes":
-            (file,) = Path(source.ask("CONFIG", "GET", "dir")[1].decode()).glob("*/*.incr.aof")
-            found["append-only file"] = file.read_bytes()
+            for name, pattern in ("base", "*/*.base.rdb"), ("append-only file", "*/*.incr.aof"):
+                (file,) = directory.glob(pattern)
+                found[name] = file.read_bytes()
+    run_lines(source, "".join(f"FT.CREATE {line}\n" for line in ALL_OPTIONS) + "SAVE")
+    found["all options"] = (directory / "dump.rdb").read_bytes()
     return found
 
 

@@ -11,7 +11,7 @@ import threading
 import unittest
 
 from integration.migration import module_types_test
-from integration.migration.record_search_source import RECORDING, read_reply
+from integration.migration.record_search_source import ALL_OPTIONS, RECORDING, read_reply
 from integration.migration_fixture import Refused, as_map, encode_command, replication, wait_for
 
 MODULE_DATA = b"\xf7\x01\x02\x01\x00"
@@ -118,6 +118,20 @@ def definition(node, name):
             info.get("stopwords_list"))
 
 
+def check_all_options(test, node):
+    expected = test.node()
+    for line in ALL_OPTIONS:
+        name, *words = line.split()
+        expected.ask("FT.CREATE", name, *words)
+        test.assertEqual(definition(node, name), definition(expected, name))
+
+
+def of_unknown_encoding(dump):
+    """With the version 255 in the id of the list of indexes, and without a checksum."""
+    at = dump.index(b"\xf7\x81\x7e\xdf") + 9
+    return dump[:at] + b"\xff" + dump[at + 1:-8] + bytes(8)
+
+
 class SearchIndexes(module_types_test.ModuleTypesTest):
     def source(self, behind, *lines):
         """Returns its port."""
@@ -222,12 +236,15 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         self.assertEqual(obstacles(node), "")
         self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
 
-    def test_the_append_only_file_of_redis_8_is_imported(self):
-        path = self.directory / "appendonly.aof"
-        path.write_bytes(RECORDED["append-only file"])
-        node = self.imported(path)
-        self.assertEqual(node.ask("FT._LIST"), [b"new", b"next"])
-        self.check_changes(node)
+    def test_definitions_come_from_the_copy_without_questions(self):
+        node, _ = self.follow_scripted({"copy": RECORDED["all options"]})
+        check_all_options(self, node)
+        self.assertEqual(obstacles(node), "")
+
+    def test_ft_info_stands_in_for_a_copy_of_an_unknown_encoding(self):
+        node, _ = self.follow_scripted(RECORDED | {"copy": of_unknown_encoding(RECORDED["copy"])})
+        self.assertEqual(node.ask("FT.SEARCH", "hashes", "@tag:{A}", "NOCONTENT"), [1, b"k:1"])
+        self.assertIn("in a format that is not known", obstacles(node))
 
     def test_what_the_copy_cannot_bring_is_an_obstacle_until_the_source_drops_it(self):
         node, source = self.follow_scripted(RECORDED)
