@@ -41,6 +41,7 @@ std::string counts_text(const ImportReport& report) {
     text += base::concat("\nthe server needs `databases ", report.databases.rbegin()->first + 1,
                          "` or more");
   if (report.libraries > 0) text += base::concat("\nlibraries of functions: ", report.libraries);
+  if (report.indexes > 0) text += base::concat("\nsearch indexes: ", report.indexes);
   if (report.expired_fields > 0) {
     text += base::concat("\nleft out: expired hash fields: ", report.expired_fields);
   }
@@ -115,6 +116,10 @@ std::string import_json(const ImportReport& report, const absl::Status& status) 
   }
   object.number("commands", report.commands).json("skipped_commands", skipped);
   object.json("failed_libraries", list_of_texts(report.failed_libraries));
+  JsonList failed_indexes;
+  for (const auto& [what, why] : report.failed_indexes)
+    failed_indexes.text(base::concat(what, ": ", why));
+  object.number("indexes", report.indexes).json("failed_indexes", failed_indexes);
   object.json("warnings", list_of_texts(report.warnings));
   if (!status.ok()) object.text("error", base::view(status.message()));
   return object.str();

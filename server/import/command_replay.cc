@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/script_numbers.h"
+#include "server/import/imported_indexes.h"
 
 namespace kvorum::server {
 namespace {
@@ -47,6 +48,10 @@ absl::Status CommandReplay::take_command() {
   resp::Arguments arguments = reader_.arguments();
   std::string unknown;
   const Command* command = node_.find(arguments, unknown);
+  const IndexAction action = index_action_of(arguments);
+  if (action == IndexAction::kChangeDictionary) return absl::OkStatus();
+  if (action == IndexAction::kChangeSynonyms)
+    return cannot_take_index(action, arguments[1], "it has synonyms");
   if (command == nullptr) return cannot_take(unknown);
   if (command->group == "transactions") {
     // As in Redis, a MULTI inside a transaction and an EXEC outside of one are passed over.
@@ -63,6 +68,8 @@ absl::Status CommandReplay::take_command() {
                                     " (see the option databases)"));
   }
   const std::string_view error = node_.run(*command, arguments);
+  if (!error.empty() && action != IndexAction::kNone && !node_.met_limit())
+    return cannot_take_index(action, arguments[1], error);
   if (!error.empty()) return cannot_take(error, /*may_skip=*/!node_.met_limit());
   ++unkept_commands_;
   if ((command->flags & command_flag::kScript) != 0) ++scripts_;
@@ -85,6 +92,13 @@ absl::Status CommandReplay::cannot_take(std::string_view why, bool may_skip) {
   ImportReport::Skipped& skipped = report_.skipped[listed ? name : "others"];
   if (skipped.count++ == 0) skipped.first = describe();
   return absl::OkStatus();
+}
+
+absl::Status CommandReplay::cannot_take_index(IndexAction action, std::string_view name,
+                                              std::string_view why) {
+  absl::Status status = cannot_take(base::concat(index_subject(action, name), ": ", why));
+  if (status.ok()) leave_out_index(action, name, why, node_, report_);
+  return status;
 }
 
 absl::Status CommandReplay::end(bool inside_command) {

@@ -9,6 +9,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "server/engine/search/index_action.h"
 #include "server/import/import_report.h"
 #include "server/import/replay_node.h"
 #include "storage/rdb/aof_reader.h"
@@ -36,6 +37,7 @@ class CommandReplay {
  private:
   absl::Status take_command();
   absl::Status cannot_take(std::string_view why, bool may_skip = true);
+  absl::Status cannot_take_index(IndexAction action, std::string_view name, std::string_view why);
   absl::Status end(bool inside_command);
 
   ReplayNode& node_;

@@ -32,6 +32,7 @@ std::vector<std::string> ImportReport::unsupported_lines() const {
   if (facts.old_functions > 0) {
     lines.push_back(base::concat("old format: ", facts.old_functions, " libraries"));
   }
+  for (const auto& [what, why] : failed_indexes) lines.push_back(base::concat(what, ": ", why));
   return lines;
 }
 

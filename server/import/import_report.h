@@ -43,14 +43,16 @@ struct ImportReport {
   std::map<std::string, Unsupported> unsupported;          // "an array"
   uint64_t libraries = 0;                                  // of functions
   std::vector<std::string> failed_libraries;               // each with its first line and its error
-  std::map<std::string, Skipped> skipped;                  // commands, by name
-  std::vector<std::string> warnings;                       // each names its file
-  uint64_t snapshot_bytes = 0;                             // 0: nothing was written
+  uint64_t indexes = 0;
+  std::map<std::string, std::string> failed_indexes;  // "the alias \"a\"" → why it is left out
+  std::map<std::string, Skipped> skipped;             // commands, by name
+  std::vector<std::string> warnings;                  // each names its file
+  uint64_t snapshot_bytes = 0;                        // 0: nothing was written
 
   [[nodiscard]] uint64_t keys() const;
   [[nodiscard]] uint64_t expired_keys() const;
   [[nodiscard]] uint64_t unsupported_keys() const;
-  // A line for each unsupported kind of key and each unsupported library.
+  // A line for each unsupported kind of key, library, index and alias.
   [[nodiscard]] std::vector<std::string> unsupported_lines() const;
   // Adds a warning, unless there are too many already.
   void warn(std::string text);

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "server/import/imported_indexes.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/field_expiry.h"
@@ -68,6 +69,7 @@ void take_census(ReplayNode& node, uint64_t now_ms, bool keep_expired, ImportRep
     });
   }
   report.counted = true;
+  report.indexes = count_indexes(keyspace);
   const Entry* libraries = keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey);
   report.libraries = libraries == nullptr ? 0 : libraries->elements(keyspace.hash_seed()).size();
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/engine/script_numbers.h"
 #include "server/import/command_replay.h"
+#include "server/import/imported_indexes.h"
 #include "server/import/key_census.h"
 #include "storage/disk/posix_file_system.h"
 #include "storage/keyspace/source_key.h"
@@ -130,6 +131,7 @@ absl::Status SourceReader::read_dump(const Part& part) {
   }
   note_server(report_.facts, node_);
   for (const std::string& code : (*reader)->libraries()) add_library(code);
+  import_indexes((*reader)->indexes(), node_, report_);
   absl::Status status = check_all_supported(part);
   // The report then says what --skip-unsupported would import.
   if (!status.ok()) take_census(node_, options_.now_ms, options_.keep_expired, report_);
@@ -197,9 +199,14 @@ void SourceReader::add_library(const std::string& code) {
 absl::Status SourceReader::check_all_supported(const Part& part) const {
   const uint64_t keys = report_.unsupported_keys();
   const uint64_t libraries = report_.facts.old_functions + report_.failed_libraries.size();
-  if (options_.skip_unsupported || keys + libraries == 0) return absl::OkStatus();
+  if (options_.skip_unsupported || keys + libraries + report_.failed_indexes.size() == 0)
+    return absl::OkStatus();
   std::string what = keys == 0 ? "" : base::concat(keys, " keys");
   if (libraries > 0) what += base::concat(what.empty() ? "" : " and ", libraries, " libraries");
+  if (!report_.failed_indexes.empty()) {
+    what += base::concat(what.empty() ? "" : " and ", report_.failed_indexes.begin()->first,
+                         report_.failed_indexes.size() > 1 ? " and others" : "");
+  }
   return absl::FailedPreconditionError(
       base::concat(part.name, ": not supported: ", what, kSkipHint));
 }

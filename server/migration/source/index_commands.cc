@@ -1,11 +1,9 @@
 #include "server/migration/source/index_commands.h"
 
 #include <array>
-#include <cstddef>
-#include <cstdint>
 #include <string_view>
 
-#include "base/text.h"
+#include "server/engine/search/index_action.h"
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/shown_text.h"
 #include "server/migration/source/search_obstacles.h"
@@ -14,46 +12,6 @@
 namespace kvorum::server {
 
 namespace {
-
-enum class IndexAction : uint8_t {
-  kCreate,
-  kAlter,
-  kDrop,
-  kSetAlias,
-  kDeleteAlias,
-  kChangeSynonyms,
-  kChangeDictionary
-};
-
-struct IndexCommandRow {
-  std::string_view name;
-  size_t fewest_words;
-  IndexAction action;
-};
-
-// Valkey sends the two plain names.
-constexpr IndexCommandRow kIndexCommandRows[] = {
-    {"FT._CREATEIFNX", 2, IndexAction::kCreate},
-    {"FT.CREATE", 2, IndexAction::kCreate},
-    {"FT._ALTERIFNX", 2, IndexAction::kAlter},
-    {"FT._DROPINDEXIFX", 2, IndexAction::kDrop},
-    {"FT.DROPINDEX", 2, IndexAction::kDrop},
-    {"FT._ALIASADDIFNX", 3, IndexAction::kSetAlias},
-    {"FT.ALIASUPDATE", 3, IndexAction::kSetAlias},
-    {"FT._ALIASDELIFX", 2, IndexAction::kDeleteAlias},
-    {"FT.SYNUPDATE", 2, IndexAction::kChangeSynonyms},
-    {"FT.DICTADD", 2, IndexAction::kChangeDictionary},
-    {"FT.DICTDEL", 2, IndexAction::kChangeDictionary},
-};
-
-const IndexCommandRow* find_index_command(resp::Arguments arguments) {
-  if (!base::equal_ignoring_case(arguments[0].substr(0, 3), "FT.")) return nullptr;
-  for (const IndexCommandRow& row : kIndexCommandRows) {
-    if (base::equal_ignoring_case(arguments[0], row.name) && arguments.size() >= row.fewest_words)
-      return &row;
-  }
-  return nullptr;
-}
 
 // The index that the source means by this name, which may be an alias.
 std::string index_meant_by(Node& node, const SearchObstacles& obstacles, std::string_view name) {
@@ -65,14 +23,9 @@ std::string index_meant_by(Node& node, const SearchObstacles& obstacles, std::st
 
 }  // namespace
 
-bool is_index_command(resp::Arguments arguments) {
-  return find_index_command(arguments) != nullptr;
-}
-
 std::string follow_index_command(Node& node, SourceSession& session, resp::Arguments arguments) {
   using Subject = SearchObstacles::Subject;
-  const IndexAction action = find_index_command(arguments)->action;
-  // Only FT.SPELLCHECK reads a dictionary, and kvorum refuses that command.
+  const IndexAction action = index_action_of(arguments);
   if (action == IndexAction::kChangeDictionary) return {};
   SearchObstacles obstacles(node);
   const std::string_view name = arguments[1];

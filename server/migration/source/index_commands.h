@@ -9,8 +9,7 @@
 
 namespace kvorum::server {
 
-[[nodiscard]] bool is_index_command(resp::Arguments arguments);
-// As SourceSession::run(). REQUIRES: is_index_command().
+// As SourceSession::run(). REQUIRES: index_action_of() is not kNone.
 [[nodiscard]] std::string follow_index_command(Node& node, SourceSession& session,
                                                resp::Arguments arguments);
 

@@ -11,6 +11,7 @@
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/search/index_action.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/shown_text.h"
 #include "server/engine/usable_databases.h"
@@ -37,7 +38,7 @@ SourceSession::~SourceSession() { node_.gates().forget(session_); }
 std::string SourceSession::run(resp::Arguments arguments) {
   std::vector<std::string_view> renamed;
   arguments = with_public_name(arguments, renamed);
-  if (is_index_command(arguments) && SearchObstacles::can_be_stored(node_))
+  if (index_action_of(arguments) != IndexAction::kNone && SearchObstacles::can_be_stored(node_))
     return follow_index_command(node_, *this, arguments);
   if (is_word(arguments[0], "FLUSHALL") ||
       (is_word(arguments[0], "FLUSHDB") && database() == storage::kIndexedDatabase)) {

@@ -1,4 +1,4 @@
-"""A migration brings the source's search indexes along. The sources here need no module: one
+"""A migration or an import brings search indexes along. The sources here need no module: one
 replays what a Redis 8 has sent (record_search_source.py), one answers in valkey-search's form, and
 one passes its questions on to a kvorum. See migration_fixture.py."""
 
@@ -126,6 +126,14 @@ def check_all_options(test, node):
         test.assertEqual(definition(node, name), definition(expected, name))
 
 
+def check_changes(test, node):
+    test.assertEqual([node.ask("FT.ALIASLIST", each) for each in ("new", "next")],
+                     [[], [b"moved"]])
+    for index in "new", "moved":
+        test.assertEqual(node.ask("FT.SEARCH", index, "@n:[1 1]", "NOCONTENT"), [1, b"n:1"])
+    test.assertEqual([node.ask("EXISTS", key) for key in ("a:1", "b:1", "c:1")], [0, 0, 1])
+
+
 def of_unknown_encoding(dump):
     """With the version 255 in the id of the list of indexes, and without a checksum."""
     at = dump.index(b"\xf7\x81\x7e\xdf") + 9
@@ -217,13 +225,6 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         self.follow(node, source)
         return node, source
 
-    def check_changes(self, node):
-        self.assertEqual([node.ask("FT.ALIASLIST", each) for each in ("new", "next")],
-                         [[], [b"moved"]])
-        for index in "new", "moved":
-            self.assertEqual(node.ask("FT.SEARCH", index, "@n:[1 1]", "NOCONTENT"), [1, b"n:1"])
-        self.assertEqual([node.ask("EXISTS", key) for key in ("a:1", "b:1", "c:1")], [0, 0, 1])
-
     def test_redis_8_brings_indexes_aliases_and_options(self):
         node, source = self.follow_scripted(RECORDED)
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first", b"second"])
@@ -232,7 +233,7 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
                          (b"2", b"5000"))
         source.replay(node, "drops", "changes")
         self.assertEqual(node.ask("FT._LIST"), [b"hashes", b"new", b"next"])
-        self.check_changes(node)
+        check_changes(self, node)
         self.assertEqual(obstacles(node), "")
         self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
 
@@ -311,6 +312,61 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         source.send(node, commands("FT.DROPINDEX gone", f"FT.CREATE {VALKEY_DEFINITION}",
                                    "SET mark done"), "done")
         self.assertEqual((node.ask("FT._LIST"), obstacles(node)), ([b"i"], ""))
+
+
+class Imports(module_types_test.ModuleTypesTest):
+    def file(self, *parts):
+        path = self.directory / "appendonly.aof"
+        path.write_bytes(b"".join(parts))
+        return path
+
+    def check_refused(self, path, *texts):
+        output = self.run_wal("import", "--dry-run", path, succeeds=False)
+        for text in texts:
+            self.assertIn(text, output)
+
+    def import_the_rest(self, path):
+        self.run_wal("import", "--skip-unsupported", path, self.next_directory())
+        return self.node()
+
+    def test_a_first_start_brings_every_option(self):
+        self.next_directory().mkdir(exist_ok=True)
+        (self.next_directory() / "dump.rdb").write_bytes(RECORDED["all options"])
+        check_all_options(self, self.node())
+
+    def test_commands_change_the_indexes_of_the_base(self):
+        path = self.file(RECORDED["base"], RECORDED["append-only file"],
+                         commands("_FT.DICTADD words tea", "FT.DICTDEL words tea"))
+        self.assertIn("search indexes: 3", self.run_wal("import", "--dry-run", path))
+        node = self.imported(path)
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes", b"new", b"next"])
+        self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first", b"second"])
+        self.assertEqual(node.ask("FT.SEARCH", "second", "@tag:{A} haus -@later:{x}", "NOCONTENT",
+                                  "DIALECT", 2), [1, b"k:1"])
+        check_changes(self, node)
+
+    def test_an_unsupported_index_of_a_dump_is_named_or_left_out_with_its_commands(self):
+        path = self.file(RECORDED["copy"], commands(
+            "_FT._ALTERIFNX filtered SCHEMA ADD m NUMERIC", "_FT.ALIASUPDATE first synonyms"))
+        self.check_refused(path, '"synonyms": it has synonyms', '"temporary": it is TEMPORARY',
+                           '"phonetic": it has a PHONETIC', '"filtered": ERR FILTER is not')
+        node = self.import_the_rest(path)
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
+        self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"second"])
+
+    def test_a_command_that_makes_an_index_unsupported_names_it_or_leaves_it_out(self):
+        path = self.file(RECORDED["base"], RECORDED["changes"], RECORDED["obstacles"])
+        self.check_refused(path, 'the index "moved": it has synonyms')
+        node = self.import_the_rest(path)
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
+        self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
+        self.assertEqual(node.ask("EXISTS", "n:1"), 1)
+
+    def test_an_unknown_encoding_is_unsupported(self):
+        path = self.file(of_unknown_encoding(RECORDED["base"]))
+        self.check_refused(path, "in a format that is not known")
+        node = self.import_the_rest(path)
+        self.assertEqual((node.ask("FT._LIST"), node.ask("EXISTS", "k:1")), ([], 1))
 
 
 if __name__ == "__main__":
