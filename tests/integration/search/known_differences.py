@@ -9,11 +9,10 @@ from integration.search.search_replies import SORT_KEY
 
 AVOIDED_VALUES = {
     "Redis joins the words around a line break": {"green\ntea"},
-    "Redis sorts by folded case, and lowers İ to two characters": {"Straße", "İstanbul"},
+    "Redis lowers İ to two characters": {"İstanbul"},
     "Redis rounds numbers to 12 digits": {
         "9007199254740993", "12345678901234567890", "0.1234567890123456"},
-    "Redis rewrites integers": {"-0", "007"},
-    "only Redis reads these": {"0x10", "nan,nan"},
+    "only Redis reads this place": {"nan,nan"},
     "only kvorum reads these": {" 13.4,52.5", "13.4,52.5 "},
     "Redis leaves the whole key out for a bad number": {
         ("NUMERIC", text) for text in ("", " ", "nan", "1e400", " 5", "5 ", "abc", "1,2")},
@@ -75,8 +74,6 @@ AVOIDED_COMMANDS = {
             it.has("FILTER", "GEOFILTER") and it.query_has('slop|"')),
     "Redis's INFIELDS with a NOINDEX field also hides the matches of other conditions":
         lambda it: it.has("INFIELDS") and it.field_has("NOINDEX"),
-    'kvorum refuses "" for a field that is NOINDEX, or not among INFIELDS':
-        lambda it: it.query_has('""') and (it.field_has("NOINDEX") or it.has("INFIELDS")),
     "Redis takes a filter of KNN that has only stop words for *":
         lambda it: it.query_has("KNN") and (
             it.query_has(r"\bthe\b") or it.has("the") or "STOPWORDS" in it.index.options),
@@ -104,14 +101,7 @@ AVOIDED_COMMANDS = {
         lambda it: it.steps_have(r"LOAD \* (?!DIALECT|PARAMS)"),
     "Redis estimates COUNT_DISTINCTISH":
         lambda it: it.has("COUNT_DISTINCTISH"),
-    "Redis puts the group without a value first":
-        lambda it: it.steps_have("GROUPBY.*SORTBY(?! [0-9] @. DESC (MAX|LIMIT|DIALECT))"),
 }
-
-
-def excuses_refusal(error):
-    """Redis checks a range only when it comes to read it."""
-    return error is not None and error.startswith("Invalid numeric range")
 
 
 def avoids_value(field, value):

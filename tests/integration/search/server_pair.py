@@ -57,7 +57,7 @@ class ServerPair(contextlib.ExitStack):
             known_differences.comparable(
                 case.index, case.command, read_answer(case.command, each.command(*case.command)))
             for each in self.connections[case.protocol])
-        if redis.error or known_differences.excuses_refusal(kvorum.error):
+        if redis.error:
             return None
         self.answers_with_rows += bool(redis.rows)
         return None if redis == kvorum else (redis, kvorum)
