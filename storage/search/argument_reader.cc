@@ -1,5 +1,7 @@
 #include "storage/search/argument_reader.h"
 
+#include <utility>
+
 #include "base/text.h"
 #include "storage/search/numbers.h"
 
@@ -31,9 +33,11 @@ std::string_view ArgumentReader::take(std::string_view option) {
 }
 
 uint64_t ArgumentReader::take_count(std::string_view option) {
-  const auto count = base::parse_integer<int64_t>(take(option));
-  if (count.value_or(-1) >= 0) return static_cast<uint64_t>(*count);
-  fail_at(option, count.has_value() ? "Value is outside acceptable bounds" : kOtherType);
+  const std::string_view text = take(option);
+  const std::optional<uint64_t> count = parse_count(text);
+  if (count.has_value() && std::in_range<int64_t>(*count)) return *count;
+  const bool is_negative = base::parse_integer<int64_t>(text).has_value();
+  fail_at(option, is_negative ? "Value is outside acceptable bounds" : kOtherType);
   return 0;
 }
 

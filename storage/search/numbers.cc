@@ -5,6 +5,8 @@
 #include <cmath>
 #include <cstdint>
 
+#include "base/text.h"
+
 namespace kvorum::search {
 namespace {
 
@@ -30,6 +32,13 @@ std::optional<double> parse_real(std::string_view text) {
   if (error != std::errc() || end != text.data() + text.size() || std::isnan(value))
     return std::nullopt;
   return value == 0 ? 0 : value;  // not -0
+}
+
+std::optional<uint64_t> parse_count(std::string_view text) {
+  if (const std::optional<uint64_t> count = base::parse_integer<uint64_t>(text)) return count;
+  const double real = parse_real(text).value_or(-1);
+  if (real < 0 || !is_integer(real)) return std::nullopt;
+  return static_cast<uint64_t>(real);
 }
 
 std::string text_of_stored(double number) {

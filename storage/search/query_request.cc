@@ -6,6 +6,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/search/errors.h"
+#include "storage/search/numbers.h"
 #include "storage/search/query_conditions.h"
 #include "storage/search/query_parser.h"
 #include "storage/search/stemmer.h"
@@ -75,7 +76,7 @@ bool QueryRequestReader::read_option() {
     read_scorer();
   } else if (in_.accept("TIMEOUT")) {
     if (in_.left() == 0) in_.fail("Need argument for TIMEOUT");
-    const auto timeout_ms = base::parse_integer<uint64_t>(in_.take("TIMEOUT"));
+    const auto timeout_ms = parse_count(in_.take("TIMEOUT"));
     if (!timeout_ms.has_value()) in_.fail("TIMEOUT requires a non negative integer");
     result_.timeout_ms = timeout_ms.value_or(0);
   } else if (in_.accept("FORMAT")) {
@@ -131,8 +132,8 @@ void QueryRequestReader::read_parameters() {
 
 Limit QueryRequestReader::take_limit(uint64_t most) {
   if (in_.left() < 2) in_.fail("LIMIT requires two arguments");
-  const auto offset = base::parse_integer<uint64_t>(in_.take("LIMIT"));
-  const auto count = base::parse_integer<uint64_t>(in_.take("LIMIT"));
+  const auto offset = parse_count(in_.take("LIMIT"));
+  const auto count = parse_count(in_.take("LIMIT"));
   if (!offset.has_value() || !count.has_value()) in_.fail("LIMIT needs two numeric arguments");
   const Limit limit{offset.value_or(0), count.value_or(0)};
   if (limit.count > most) in_.fail(base::concat("LIMIT exceeds maximum of ", most));

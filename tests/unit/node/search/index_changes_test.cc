@@ -82,6 +82,15 @@ TEST_F(IndexChanges, ACursorEndsWhenItIsReadDeletedOrIdle) {
   EXPECT_TRUE(node->index_upkeep().long_searches().cursors().empty());
 }
 
+TEST_F(IndexChanges, AWholeNumberMayHaveAPoint) {
+  open_cursor("MAXIDLE 1500.0 TIMEOUT 5000.0");
+  check(R"(FT.SEARCH i * NOCONTENT LIMIT 1.0 1.0 -> *2 :2 k2
+FT.SEARCH i * TIMEOUT 1.5 -> -TIMEOUT requires a non negative integer
+FT.SEARCH i * LIMIT 0 inf -> -LIMIT needs two numeric arguments
+FT.AGGREGATE i * WITHCURSOR MAXIDLE -1
+... -> -Bad arguments for MAXIDLE: Value is outside acceptable bounds)");
+}
+
 TEST_F(IndexChanges, ACursorOutlastsAMoveOfItsAliasButNoAlter) {
   check("FT.ALIASADD a i -> +OK");
   const std::string first = open_cursor("", "a"), second = open_cursor();
