@@ -1,4 +1,6 @@
 // Commands that change fields of a hash.
+#include "server/commands/hash/change.h"
+
 #include <charconv>
 #include <cmath>
 #include <string>
@@ -19,27 +21,6 @@ using storage::Row;
 using storage::ValueType;
 
 namespace {
-
-// Fields and values from the second argument on. Returns how many fields are new. A field that is
-// given twice gets the last value.
-int64_t set_fields(CommandContext& context, const Entry* entry) {
-  const Elements fields = elements_of(context, entry, ValueType::kHash);
-  CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  const resp::Arguments pairs = context.arguments.subspan(2);
-  absl::flat_hash_set<std::string_view> seen;
-  if (pairs.size() > 2) seen.reserve(pairs.size() / 2);
-  int64_t added = 0;
-  base::LongLoop loop;
-  for (size_t i = 0; i < pairs.size(); i += 2) {
-    loop.step();
-    const bool is_new =
-        fields.find(pairs[i]).at_end() && (pairs.size() == 2 || seen.insert(pairs[i]).second);
-    edit.put({.name = pairs[i], .value = pairs[i + 1]}, is_new);
-    if (is_new) ++added;
-  }
-  edit.make(CollectionEvent::kHashSet);
-  return added;
-}
 
 // `old`: the field, which keeps its expiry, or the end.
 void set_field(CommandContext& context, const Entry* entry, std::string_view value,
@@ -65,12 +46,32 @@ void add_to_shared_field(CommandContext& context, const Entry* entry, std::strin
 
 }  // namespace
 
+int64_t set_hash_fields(CommandContext& context, std::string_view key, const Entry* entry,
+                        resp::Arguments pairs) {
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
+  CollectionEdit edit(context, key, entry, ValueType::kHash);
+  absl::flat_hash_set<std::string_view> seen;
+  if (pairs.size() > 2) seen.reserve(pairs.size() / 2);
+  int64_t added = 0;
+  base::LongLoop loop;
+  for (size_t i = 0; i < pairs.size(); i += 2) {
+    loop.step();
+    const bool is_new =
+        fields.find(pairs[i]).at_end() && (pairs.size() == 2 || seen.insert(pairs[i]).second);
+    edit.put({.name = pairs[i], .value = pairs[i + 1]}, is_new);
+    if (is_new) ++added;
+  }
+  edit.make(CollectionEvent::kHashSet);
+  return added;
+}
+
 // HSET key field value [field value ...]
 void hset_command(CommandContext& context) {
   if (context.arguments.size() % 2 != 0) return reply_wrong_arity(context);
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  context.reply.integer(set_fields(context, entry));
+  context.reply.integer(
+      set_hash_fields(context, context.arguments[1], entry, context.arguments.subspan(2)));
 }
 
 // HMSET key field value [field value ...]
@@ -78,7 +79,7 @@ void hmset_command(CommandContext& context) {
   if (context.arguments.size() % 2 != 0) return reply_wrong_arity(context);
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  set_fields(context, entry);
+  set_hash_fields(context, context.arguments[1], entry, context.arguments.subspan(2));
   context.reply.ok();
 }
 

@@ -21,6 +21,11 @@ void ft_create_command(CommandContext& context);
 void ft_dropindex_command(CommandContext& context);
 void ft_list_command(CommandContext& context);
 
+// document_commands.cc
+void ft_add_command(CommandContext& context);
+void ft_del_command(CommandContext& context);
+void ft_get_command(CommandContext& context);
+
 // info.cc
 void ft_info_command(CommandContext& context);
 

@@ -39,6 +39,10 @@ evalsha_ro 1 2 my:string my:list 1
 exists my:string my:list
 fcall f 2 my:string my:list 1
 fcall_ro f 2 my:string my:list 1
+ft.add i my:new 1 FIELDS f v
+ft.del i my:string DD
+ft.get i my:none
+ft.mget i my:none my:new
 georadius my:zset 0 0 30000 km COUNT 1 STORE my:new
 georadius my:zset 0 0 30000 km store my:none StoreDist my:new
 georadius my:zset 0 0 30000 km STORE my:none STORE my:new ASC
