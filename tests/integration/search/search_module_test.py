@@ -14,6 +14,8 @@ from integration.search import known_differences
 from integration.search.drawn_aggregates import draw_aggregate
 from integration.search.drawn_data import draw_hashes, draw_index
 from integration.search.drawn_queries import draw_listing, draw_matching, draw_tag_values
+from integration.search.drawn_scores import (SCORERS, draw_scored_data, draw_scored_search,
+                                             scores_in)
 from integration.search.server_pair import Case, ServerPair
 
 MODULE = os.environ.get("KVORUM_SEARCH_MODULE")
@@ -58,6 +60,17 @@ class SameAnswers(MigrationTest):
 
     def test_aggregates(self):
         self.compare(draw_aggregate, 100)
+
+    def test_scores_of_words(self):
+        for seed in range(SEED, SEED + ROUNDS):
+            rng = random.Random(seed)
+            self.pair.run_all(draw_scored_data(rng))
+            for scorer in SCORERS:
+                command = draw_scored_search(rng, scorer)
+                redis, kvorum = map(scores_in, self.pair.replies(command))
+                self.assertEqual(redis.keys(), kvorum.keys(), (seed, command))
+                for key, score in redis.items():
+                    self.assertAlmostEqual(kvorum[key], score, 5, (seed, command, key))
 
     def test_tags_of_a_field(self):
         self.compare(draw_tag_values, 3)

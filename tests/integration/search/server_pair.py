@@ -45,9 +45,16 @@ class ServerPair(contextlib.ExitStack):
         return connection
 
     def fill(self, index, hashes):
+        self.run_all(data_commands(index, hashes))
+
+    def replies(self, command):
+        return [connection.command(*command) for connection in self.connections[2]]
+
+    def run_all(self, commands):
+        """In place of the data so far."""
         for connection in self.connections[2]:
             connection.command("FT.DROPINDEX", "i")
-            for command in [["FLUSHALL"], *data_commands(index, hashes)]:
+            for command in [["FLUSHALL"], *commands]:
                 value_of(connection.command(*command))
 
     def difference(self, case):
