@@ -132,7 +132,7 @@ groups:
           summary: "A search index does not fit into the memory of {{ $labels.instance }}"
 
       # Every node has the same keys, so there is one alert for the cluster.
-      - alert: KvorumKeysNotIndexed
+      - alert: KvorumFieldsNotIndexed
         expr: max by (job) (kvorum_search_failed_keys) > 0
         for: 15m
         labels: {severity: warning}

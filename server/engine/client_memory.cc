@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/options/memory_limit.h"
@@ -132,7 +133,13 @@ uint64_t ClientEviction::close_largest(uint64_t limit, BytesOf own_bytes_of) {
     const size_t bytes = own_bytes_of(session);
     own += bytes;
     if (session.settings.no_evict) return;
-    if (bytes + session.output.shared_bytes() > limit) return close(session);
+    if (const size_t all = bytes + session.output.shared_bytes(); all > limit) {
+      task_.host.log(LogLevel::kWarning,
+                     base::concat("client id=", session.id, " addr=", session.connection.address,
+                                  " closed: its buffers alone take ", all,
+                                  " bytes, more than maxmemory-clients"));
+      return close(session);
+    }
     if (bytes > 0) candidates.emplace_back(bytes, &session);
   });
   if (total() <= limit + leaving) return total();

@@ -58,7 +58,7 @@ class Cells {
 [[nodiscard]] inline std::string_view values_in(std::string_view extract, size_t field) {
   return Cells(extract).skip(1 + 2 * field).next();
 }
-// The second cell of a field begins with '$', so that an empty text differs from a missing one.
+// A field's second cell is this, or '$' and the text to sort by, or empty if it has no such text.
 inline constexpr std::string_view kFailedCell = "!";
 [[nodiscard]] inline bool has_failed_in(std::string_view extract, size_t field) {
   return Cells(extract).skip(2 + 2 * field).next() == kFailedCell;

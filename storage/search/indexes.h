@@ -40,7 +40,7 @@ struct NamedIndex {
   absl::StatusOr<Definition> definition;
   std::unique_ptr<Index> index;  // null if kGivenUp
   Stage stage = Stage::kWaiting;
-  // It has read so many of the first fields of all keys. FT.ALTER goes back to kReading with these.
+  // How many leading fields are indexed for all keys. They stay searchable after FT.ALTER.
   size_t ready_fields = 0;
   int64_t begun_us = 0;        // when its build began
   uint64_t uses = 0;           // by FT.SEARCH and FT.INFO, at this node

@@ -68,7 +68,9 @@ class Scorer {
  private:
   using enum Scoring;
 
-  bool is_okapi() const { return scoring_ <= kBm25StdTanh; }
+  bool is_okapi() const {
+    return scoring_ == kBm25Std || scoring_ == kBm25StdNorm || scoring_ == kBm25StdTanh;
+  }
 
   const Scoring scoring_;
   const Documents& documents_;

@@ -27,7 +27,7 @@ struct Page {
   std::optional<size_t> sort_distance = {};  // among QueryRequest::distance_names
   bool descending = false;
   uint64_t offset = 0, count = UINT64_MAX;
-  bool with_scores = false;  // else those of its matches may be rough
+  bool with_scores = false;  // if not, those that decide no order omit the distance of words
 };
 
 class Search final : public MatchStream, IndexReader {

@@ -84,7 +84,7 @@ CASES = [
     ({'kvorum_alarm alarm="settings_differ"': "1x120"}, "KvorumSettingsDiffer"),
     ({'kvorum_alarm alarm="shards_differ"': "1x120"}, "KvorumShardsDiffer"),
     ({'kvorum_alarm alarm="index_given_up"': "1x120"}, "KvorumIndexGivenUp"),
-    ({"kvorum_search_failed_keys": "2x120"}, "KvorumKeysNotIndexed"),
+    ({"kvorum_search_failed_keys": "2x120"}, "KvorumFieldsNotIndexed"),
     ({'kvorum_search_indexes state="building"': "1x120"}, "KvorumIndexBuildSlow"),
     ({'kvorum_alarm alarm="bad_certificate"': "1x120"}, "KvorumBadCertificate"),
     ({'kvorum_alarm alarm="alarm_logged"': "1x120"}, "KvorumAlarmLogged"),

@@ -8,7 +8,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
-#include "server/engine/search/query_options.h"
+#include "server/engine/search/query_defaults.h"
 #include "server/engine/stats/call_report.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/errors.h"

@@ -29,7 +29,7 @@ void reply_as_scalar(resp::ReplyWriter& reply, std::string_view value) {
   }
 }
 
-// As written if it is none.
+// A text that is no number is returned as it is.
 void reply_as_number(resp::ReplyWriter& reply, std::string_view text) {
   // An id of 19 digits keeps them all.
   if (const auto integer = base::parse_integer<int64_t>(text))

@@ -151,9 +151,13 @@ void ft_add_command(CommandContext& context) {
 // FT.DEL index key [DD]
 void ft_del_command(CommandContext& context) {
   if (context.arguments.size() > 4) return reply_wrong_arity(context);
-  if (open_for_documents(context, "Unknown Index name") == nullptr) return;
+  const search::NamedIndex* const named = open_for_documents(context, "Unknown Index name");
+  if (named == nullptr) return;
+  const search::Definition& definition = *named->definition;
   const std::string_view key = context.arguments[2];
-  const bool exists = context.keys.lookup(key, Lookup::kWrite) != nullptr;
+  const storage::Entry* const entry = context.keys.lookup(key, Lookup::kWrite);
+  const bool exists =
+      entry != nullptr && entry->type() == definition.type && definition.has_prefix_of(key);
   if (exists) delete_key(context, key);
   context.reply.integer(exists ? 1 : 0);
 }

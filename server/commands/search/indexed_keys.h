@@ -1,4 +1,4 @@
-// Deletes the keys of an index, for FT.DROPINDEX DD. Belongs to the loop.
+// Deletes the keys of an index, for FT.DROPINDEX DD and FT.DROP. Belongs to the loop.
 #pragma once
 
 #include "server/engine/command/command.h"
@@ -6,7 +6,7 @@
 
 namespace kvorum::server {
 
-// Those that a search would find if the index were ready, whatever this node has built of it.
+// All keys of the index's type and prefixes, however far this node has built it.
 // REQUIRES: the definition is understood, and the index was just opened.
 void delete_indexed_keys(CommandContext& context, const search::NamedIndex& named);
 

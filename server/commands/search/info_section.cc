@@ -6,7 +6,7 @@
 
 namespace kvorum::server {
 
-// Of this node alone, unlike FT.INFO, which the leader may answer.
+// Of this node alone, unlike FT.INFO, which the leader answers.
 void write_search_section(Node& node, InfoLines& lines) {
   const IndexFigures figures = index_figures(node.index_upkeep().indexes());
   lines.add("search_number_of_indexes", figures.indexes);

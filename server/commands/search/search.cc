@@ -10,7 +10,7 @@
 #include "server/commands/search/query_job.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
-#include "server/engine/search/query_options.h"
+#include "server/engine/search/query_defaults.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/numbers.h"
 

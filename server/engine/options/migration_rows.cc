@@ -77,7 +77,7 @@ std::vector<OptionRow> migration_rows() {
        &Options::source_accept_loss},
       {migration_option("source-skip-unsupported", "", kBoolean,
                         "Leave out the source's keys of types that kvorum lacks, and log them, "
-                        "instead of stopping."),
+                        "instead of stopping. Also allows a switch without all search indexes."),
        &Options::source_skip_unsupported},
       {migration_option(
            "replica-announce-ip", "slave-announce-ip", kString,

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "server/engine/search/query_options.h"
+#include "server/engine/search/query_defaults.h"
 #include "storage/search/aggregate/plan.h"
 #include "storage/search/request.h"
 

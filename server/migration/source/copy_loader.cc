@@ -184,8 +184,8 @@ bool CopyLoader::load_script(SourceSession& session) {
 std::string CopyLoader::finish(SourceSession& session) {
   if (rest_->module_data) {
     task_.host.log(LogLevel::kWarning,
-                   "the source's copy has data of modules outside its keys, of which only search "
-                   "indexes are taken");
+                   "the source's copy has data of modules outside its keys and search indexes, "
+                   "which is left out");
   }
   task_.changes.apply_here({.database = storage::kSystemDatabase,
                             .key = storage::kSourceServerKey,

@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 namespace {
 
-// Other unknown commands, such as BLMOVEM or FT.ADD, change data that kvorum has.
+// Other unknown commands, such as BLMOVEM, change data that kvorum has.
 bool is_command_of_lacking_type(const storage::Keyspace& keyspace, std::string_view command) {
   const std::string name = base::upper(command);
   const auto begins = [&name](std::string_view prefix) { return name.starts_with(prefix); };

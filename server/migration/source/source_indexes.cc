@@ -21,7 +21,8 @@ SourceIndexes::SourceIndexes(Node& node, const std::string& address,
       defined_(in_copy.all.begin(), in_copy.all.end()) {
   if (in_copy.state == storage::RdbIndexes::State::kRead) return;
   if (in_copy.state == storage::RdbIndexes::State::kUnreadable)
-    obstacle_ = "the copy has aliases, synonyms and TEMPORARY in a format that is not known";
+    obstacle_ =
+        "the copy's indexes are in an unknown format, so aliases and synonyms may be missing";
   channel_.dial(address, {.max_depth = 8, .max_elements = 1 << 18, .max_bulk_bytes = 1 << 20});
 }
 

@@ -22,7 +22,7 @@ bool has_type(const Load& load, FieldType type) {
 // Redis takes such a field from the index, and not from the key.
 bool is_sortable(const Load& load) { return load.field != nullptr && load.field->sortable; }
 
-bool is_in_lower_case(const Load& load) {
+bool is_case_folded(const Load& load) {
   return is_sortable(load) && !load.is_named && !load.field->sorts_as_written &&
          (has_type(load, FieldType::kText) || has_type(load, FieldType::kTag));
 }
@@ -108,7 +108,7 @@ Value Loader::of_hash_field(const Load& load, const IndexedValue& hash) {
     const std::optional<Value> number = of_number(text);
     return number.has_value() ? *number : of_failed_field(load, of_text(text));
   }
-  if (!is_in_lower_case(load)) return of_text(text);
+  if (!is_case_folded(load)) return of_text(text);
   return budget_.may_allocate(text.size()) ? of_text(fold_case(text)) : Value();
 }
 
@@ -138,7 +138,7 @@ Value Loader::of_path(const Load& load, std::string_view document) {
   std::optional<Value> items = tags_of(load, document, matches);
   if (!items.has_value()) return of_failed_field(load, std::move(shown));
   if (is_single && !load.shows_all) return seen;
-  // The array of one key would misname a group of all keys with this first number.
+  // GROUPBY takes the first value alone, or the group's key would show one member's whole array.
   if (items->is_missing() && !load.shows_all) items = list_of(seen);
   return Value::of_forms({seen, std::move(shown), *std::move(items)});
 }

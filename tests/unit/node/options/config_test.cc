@@ -201,6 +201,9 @@ TEST_F(ConfigCommands, TheLargestClientsAreEvictedUnlessTheyAreSpared) {
   EXPECT_TRUE(small.open() && spared.open());
   EXPECT_TRUE(large.closing());
   EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:1\r\n"));
+  execute(small, {"ECHO", std::string(2'000'000, 'x')});
+  node->client_eviction().evict();
+  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("closed: its buffers alone take")));
 }
 
 }  // namespace

@@ -67,7 +67,11 @@ PEXPIRE k1 10 -> :1)");
 TEST_F(DocumentsOfIndex, DelDeletesTheKey) {
   check(R"(FT.DEL j k1 -> -Unknown Index name
 FT.DEL i k1 -> :1
-FT.DEL i k1 DD -> :0)");
+FT.DEL i k1 DD -> :0
+HSET other w tea -> :1
+SET k2 text -> +OK
+FT.DEL i other -> :0
+FT.DEL i k2 -> :0)");
   restart();
   check("EXISTS k1 -> :0");
 }

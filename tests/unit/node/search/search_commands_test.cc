@@ -1,5 +1,6 @@
 // The replies and errors of the search commands, and what queries mean.
 #include "storage/search/limits.h"
+#include "storage/search/scoring.h"
 #include "tests/unit/node/search/search_fixture.h"
 
 namespace kvorum::server {
@@ -194,6 +195,16 @@ TEST_F(SearchCommands, TheOtherScorers) {
     FT.SEARCH i x WITHSCORES NOCONTENT LIMIT 0 1 SCORER BM25STD.NORM -> *3 :2 b 1
     FT.AGGREGATE i x,y SCORER TFIDF ADDSCORES -> *3 :2 *2 __score 0.222222222222 *2 __score 2
     FT.SEARCH i x SCORER TFIDX -> -No such scorer TFIDX)");
+}
+
+TEST_F(SearchCommands, EachScorerCanBeTheDefault) {
+  add_books();
+  for (const auto& [name, scoring] : search::kScorings) {
+    check(base::concat("CONFIG SET search-default-scorer ", name, " -> +OK"));
+    EXPECT_EQ(find("fox", "WITHSCORES"), find("fox", base::concat("WITHSCORES SCORER ", name)));
+  }
+  EXPECT_EQ(base::split(OptionTable::find("search-default-scorer")->choices, "|").size(),
+            std::size(search::kScorings));
 }
 
 TEST_F(SearchCommands, TagsNumbersAndPlaces) {
