@@ -1,6 +1,7 @@
 // The first stage: it makes a row of each match.
 #include <cmath>
 #include <string>
+#include <tuple>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/text.h"
@@ -128,7 +129,14 @@ Value Loader::of_path(const Load& load, std::string_view document) {
   const std::string_view first = matches.front().in(document);
   const bool is_array = json::kind_of(first) == json::Kind::kArray;
   const bool is_single = matches.size() == 1 && !is_array;
-  const Value seen = seen_of_path(load, first);
+  Value seen = seen_of_path(load, first);
+  if (seen.is_null() && has_type(load, FieldType::kNumeric)) {
+    // Like the index, it skips null. tags_of() finds out whether the field has failed.
+    std::ignore =
+        for_each_matched_value(document, matches, *load.field, [&](std::string_view text) {
+          if (seen.is_null()) seen = of_json(text);
+        });
+  }
   Value shown = seen;
   if (load.shows_all && !(is_single && is_sortable(load))) {
     shown = of_text(as_json_array(document, matches, budget_));

@@ -294,6 +294,18 @@ FT.AGGREGATE j * GROUPBY 1 @w REDUCE SUM 1 @n AS s REDUCE MAX 1 @n AS m DIALECT 
 FT.AGGREGATE j * GROUPBY 1 @w REDUCE SUM 1 @n AS s -> *2 :1 *4 w Tea s 15)");
 }
 
+TEST_F(Aggregates, ANullBeforeTheFirstNumberIsSkipped) {
+  check(R"(JSON.SET d1 $ {"n":[null,7,1]} -> +OK
+JSON.SET d2 $ {"n":[5]} -> +OK)");
+  for (const char* path : {"$.n", "$.n[*]"}) {
+    SCOPED_TRACE(path);
+    check(base::concat("FT.CREATE j ON JSON SCHEMA ", path, " AS n NUMERIC -> +OK"));
+    check(R"(FT.AGGREGATE j * GROUPBY 0 REDUCE SUM 1 @n AS s -> *2 :1 *2 s 12
+FT.AGGREGATE j * GROUPBY 0 REDUCE MAX 1 @n AS m DIALECT 3 -> *2 :1 *2 m 7
+FT.DROPINDEX j -> +OK)");
+  }
+}
+
 TEST_F(Aggregates, AFailedFieldIsMissingForTheStepsButLoadShowsIt) {
   check(R"(HSET k3 n ten -> :0
 FT.AGGREGATE i @t:{a} LOAD 1 @n APPLY exists(@n) AS e -> *3 :2 *4 n 3 e 1 *4 n ten e 0
