@@ -109,6 +109,8 @@ Value Loader::of_hash_field(const Load& load, const IndexedValue& hash) {
     const std::optional<Value> number = of_number(text);
     return number.has_value() ? *number : of_failed_field(load, of_text(text));
   }
+  if (has_type(load, FieldType::kGeo) && !parse_point(text).has_value())
+    return of_failed_field(load, of_text(text));
   if (!is_case_folded(load)) return of_text(text);
   return budget_.may_allocate(text.size()) ? of_text(fold_case(text)) : Value();
 }

@@ -316,6 +316,13 @@ JSON.SET d2 $ {"n":1} -> +OK
 FT.AGGREGATE j * GROUPBY 0 REDUCE SUM 1 @n AS s REDUCE COUNT 0 AS c -> *2 :1 *4 s 1 c 2)");
 }
 
+TEST_F(Aggregates, APlaceThatHasFailedIsMissingForTheSteps) {
+  check(R"(FT.CREATE places PREFIX 1 place SCHEMA g GEO -> +OK
+HSET place1 g nowhere -> :1
+HSET place2 g 1,1 -> :1
+FT.AGGREGATE places * LOAD 1 @g APPLY exists(@g) AS e -> *3 :2 *4 g nowhere e 0 *4 g 1,1 e 1)");
+}
+
 // So many keys that each stage pauses often.
 TEST_F(Aggregates, ManyRandomKeysAgreeWithAModel) {
   run({"DEL", "k1", "k2", "k3", "k4"});
