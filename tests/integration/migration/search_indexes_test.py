@@ -273,6 +273,25 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         source.replay(node, "flush")
         self.assertEqual((obstacles(node), node.ask("FT._LIST")), ("", []))
 
+    def test_an_index_with_the_name_of_an_alias_hides_it(self):
+        node, source = self.follow_scripted(RECORDED)
+        source.replay(node, "drops")
+        source.send(node, commands("_FT._CREATEIFNX first SCHEMA u TAG", "SET mark 1"), "1")
+        self.assertEqual(node.ask("FT._LIST"), [b"first", b"hashes"])
+        source.send(node, commands("_FT._DROPINDEXIFX first _FORCEKEEPDOCS", "SET mark 2"), "2")
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
+        self.assertEqual(obstacles(node), 'the alias "first" of "hashes" is left out')
+        source.send(node, commands("_FT._DROPINDEXIFX first _FORCEKEEPDOCS", "SET mark 3"), "3")
+        self.assertEqual((node.ask("FT._LIST"), obstacles(node)), ([], ""))
+
+    def test_an_index_that_went_with_a_flush_of_another_database_can_be_created_anew(self):
+        node, source = self.follow_scripted(RECORDED)
+        source.send(node, commands(
+            "SELECT 3", "FLUSHDB", "SELECT 0", "_FT._CREATEIFNX synonyms SCHEMA u TAG",
+            "_FT._ALIASADDIFNX first synonyms", "HSET new u a", "SET mark 1"), "1")
+        self.assertEqual(node.ask("FT.SEARCH", "first", "@u:{a}", "NOCONTENT"), [1, b"new"])
+        self.assertNotIn("synonyms", obstacles(node))
+
     def test_an_operator_can_accept_the_obstacles(self):
         node, _ = self.follow_scripted(RECORDED)
         node.ask("CONFIG", "SET", "source-skip-unsupported", "yes")
