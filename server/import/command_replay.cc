@@ -67,6 +67,11 @@ absl::Status CommandReplay::take_command() {
     return cannot_take(base::concat("it is for a database above ", node_.databases() - 1,
                                     " (see the option databases)"));
   }
+  if (command->name == "ft._createifnx" && !drop_flushed_index(arguments[1], node_)) {
+    const absl::Status status = cannot_take_index(IndexAction::kSetAlias, arguments[1],
+                                                  "an index is created with its name");
+    if (!status.ok()) return status;
+  }
   const std::string_view error = node_.run(*command, arguments);
   if (!error.empty() && action != IndexAction::kNone && !node_.met_limit())
     return cannot_take_index(action, arguments[1], error);

@@ -60,6 +60,17 @@ void leave_out_index(IndexAction action, std::string_view name, std::string_view
   }
 }
 
+bool drop_flushed_index(std::string_view name, ReplayNode& node) {
+  const storage::Entry* entry = storage::find_index_definitions(node.keyspace());
+  if (entry == nullptr) return true;
+  const storage::Elements stored = entry->elements(node.keyspace().hash_seed());
+  const auto place = stored.find(name);
+  if (place.at_end()) return true;
+  if (search::decode_alias(place.row().value).has_value()) return false;
+  run_index_command(node, {"FT._DROPINDEXIFX", name});
+  return true;
+}
+
 uint64_t count_indexes(const storage::Keyspace& keyspace) {
   const storage::Entry* entry = storage::find_index_definitions(keyspace);
   if (entry == nullptr) return 0;

@@ -22,6 +22,10 @@ void import_indexes(const storage::RdbIndexes& indexes, ReplayNode& node, Import
 void leave_out_index(IndexAction action, std::string_view name, std::string_view why,
                      ReplayNode& node, ImportReport& report);
 
+// Call it before a creation that Redis has logged. Its FLUSHDB of any database drops all indexes,
+// so an index that has this name here is dropped. False: an alias has the name, which Redis allows.
+[[nodiscard]] bool drop_flushed_index(std::string_view name, ReplayNode& node);
+
 // Without aliases.
 [[nodiscard]] uint64_t count_indexes(const storage::Keyspace& keyspace);
 

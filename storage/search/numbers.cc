@@ -1,6 +1,7 @@
 #include "storage/search/numbers.h"
 
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
@@ -23,8 +24,9 @@ std::string printed(double number, Format... format) {
 
 std::optional<double> parse_real(std::string_view text) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  const bool is_hexadecimal =
-      text.size() > 2 && (text.starts_with("0x") || text.starts_with("0X")) && text[2] != '-';
+  const bool is_hexadecimal = text.size() > 2 &&
+                              (text.starts_with("0x") || text.starts_with("0X")) &&
+                              std::isxdigit(static_cast<unsigned char>(text[2])) != 0;
   double value = 0;
   const auto [end, error] =
       std::from_chars(text.data() + (is_hexadecimal ? 2 : 0), text.data() + text.size(), value,

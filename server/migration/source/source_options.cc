@@ -37,7 +37,7 @@ std::optional<int> loaded_module_version(std::string_view modules, std::string_v
 }  // namespace
 
 bool may_have_unseen_modules(std::string_view server) {
-  return server.starts_with("Valkey") || (!server.empty() && !is_server_before(server, 80'000));
+  return server.starts_with("Valkey") || (!server.empty() && !is_server_before(server, 70'200));
 }
 
 SourceOptions::SourceOptions(Node& node)

@@ -13,7 +13,7 @@
 
 namespace kvorum::server {
 
-// For a name such as "Redis 8.0.2". The copy of an older server has data of its search module.
+// True for Valkey and from Redis 7.2 on: a copy without indexes need not show a loaded module.
 [[nodiscard]] bool may_have_unseen_modules(std::string_view server);
 
 class SourceOptions final : public ChannelListener {

@@ -245,7 +245,7 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
     def test_ft_info_stands_in_for_a_copy_of_an_unknown_encoding(self):
         node, _ = self.follow_scripted(RECORDED | {"copy": of_unknown_encoding(RECORDED["copy"])})
         self.assertEqual(node.ask("FT.SEARCH", "hashes", "@tag:{A}", "NOCONTENT"), [1, b"k:1"])
-        self.assertIn("in a format that is not known", obstacles(node))
+        self.assertIn("in an unknown format", obstacles(node))
 
     def test_what_the_copy_cannot_bring_is_an_obstacle_until_the_source_drops_it(self):
         node, source = self.follow_scripted(RECORDED)
@@ -380,6 +380,16 @@ class Imports(module_types_test.ModuleTypesTest):
         self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
         self.assertEqual(node.ask("EXISTS", "n:1"), 1)
+
+    def test_an_index_takes_the_name_of_a_flushed_index_or_of_an_alias(self):
+        path = self.file(commands(
+            "_FT._CREATEIFNX i SCHEMA t TAG", "SELECT 3", "FLUSHDB", "SELECT 0",
+            "_FT._CREATEIFNX i SCHEMA u TAG", "HSET k u x", "_FT._ALIASADDIFNX a i",
+            "_FT._CREATEIFNX a SCHEMA t TAG", "_FT._DROPINDEXIFX a _FORCEKEEPDOCS"))
+        self.check_refused(path, 'the alias "a": an index is created with its name')
+        node = self.import_the_rest(path)
+        self.assertEqual(node.ask("FT._LIST"), [b"i"])
+        self.assertEqual(node.ask("FT.SEARCH", "i", "@u:{x}", "NOCONTENT"), [1, b"k"])
 
     def test_an_unknown_encoding_is_unsupported(self):
         path = self.file(of_unknown_encoding(RECORDED["base"]))
