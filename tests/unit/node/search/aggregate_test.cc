@@ -235,7 +235,7 @@ APPLY @__score AS s -> -Property not loaded nor in pipeline: `__score`
 APPLY 1 AS -> -AS needs argument
 LIMIT 0 2147483649 -> -LIMIT exceeds maximum of 2147483648
 WITHCURSOR COUNT 0 -> -Bad arguments for COUNT: Value is outside acceptable bounds
-ADDSCORES SCORER TFIDF -> -No such scorer TFIDF: kvorum has only BM25STD
+ADDSCORES SCORER TFIDX -> -No such scorer TFIDX
 SCORER TFIDF LIMIT 0 0 -> *1 :4
 RETURN 1 n -> -Unknown argument `RETURN` at position 1 for <main>)");
   std::string many = "FT.AGGREGATE i *";

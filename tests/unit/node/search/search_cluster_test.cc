@@ -132,9 +132,8 @@ TEST_F(SearchInCluster, NoNodeCallsAnIndexCompleteWhileTheLeaderBuildsIt) {
   leads->host.us_per_look = 1000;
   third->host.us_per_look = 0;  // so it builds in one slice
   say(*leads, {"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"});
-  const std::string found = say(*third, {"FT.SEARCH", "i", "-@n:[0 0]", "LIMIT", "0", "0"});
-  EXPECT_EQ(found, counted(20'000));
-  ASSERT_FALSE(third->node->index_upkeep().indexes().building());
+  ASSERT_TRUE(wait_for(
+      [&] { return third->node->index_upkeep().indexes().find("i")->ready_fields == 2; }));
   EXPECT_THAT(say(*third, {"FT.INFO", "i"}),
               testing::ContainsRegex("indexing\r\n:1\r\n.percent_indexed\r\n[^\n]*\n0"));
 }

@@ -47,7 +47,7 @@ TEST_F(SearchUpkeep, RenamesCopiesMovesAndOtherTypes) {
 
 TEST_F(SearchUpkeep, MemoryStatsShowTheIndexes) {
   check("FT.CREATE i SCHEMA n NUMERIC -> +OK\nHSET a n 1 -> :1\nHSET b n text -> :1");
-  EXPECT_EQ(find("*"), "a");
+  EXPECT_EQ(find("@n:[-inf +inf]"), "a");
   const std::string stats = run({"MEMORY", "STATS"});
   EXPECT_THAT(stats, HasSubstr(base::concat("search.bytes\r\n:", index_bytes(), "\r\n")));
   EXPECT_THAT(stats, HasSubstr("search.indexes\r\n:1\r\n"));
