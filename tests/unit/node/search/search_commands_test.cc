@@ -52,7 +52,8 @@ TEST_F(SearchCommands, NumbersAndSortedTextsAreSpelledAsInRedis) {
     FT.CREATE i SCHEMA n NUMERIC t TEXT SORTABLE e TEXT INDEXEMPTY SORTABLE NOINDEX -> +OK
     HSET a n 007 t Straße -> :2
     HSET b n 0x10 t STRAT -> :2
-    FT.SEARCH i @n:[7,16] RETURN 1 n SORTBY t WITHSORTKEYS -> *7 :2 a $strasse *2 n 7 b $strat *2 n 16
+    FT.SEARCH i @n:[7,16] RETURN 1 n -> *5 :2 a *2 n 7 b *2 n 16
+    FT.SEARCH i * NOCONTENT SORTBY t WITHSORTKEYS -> *5 :2 a $strasse b $strat
     FT.AGGREGATE i * GROUPBY 1 @t -> *3 :2 *2 t strasse *2 t strat
     FT.SEARCH i @e:"" DIALECT 2 -> *1 :0)");
 }
