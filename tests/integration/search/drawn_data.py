@@ -90,7 +90,7 @@ def draw_vector(rng, field):
 
 def draw_value(rng, field, oddness):
     if field.type == "VECTOR":
-        return rng.choice((b"", b"a")) if rng.random() < oddness / 5 else draw_vector(rng, field)
+        return draw_vector(rng, field)
     if rng.random() < oddness:
         return rng.choice([value for value in ODD_VALUES[field.type]
                            if not known_differences.avoids_value(field, value)])

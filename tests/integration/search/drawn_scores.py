@@ -2,8 +2,8 @@
 
 from integration.search.search_replies import plain
 
-SCORERS = ("BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX",
-           "DOCSCORE")
+# RediSearch 8.0 refuses BM25STD.NORM.
+SCORERS = ("BM25STD", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE")
 WORDS = [f"w{number}" for number in range(12)]
 QUERIES = ("*", "{0}", "@u:{0}", "{0} {1}", "{0}|{1}", '"{0} {1}"', "({0})=>{{$weight: 3}} {1}")
 

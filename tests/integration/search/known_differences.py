@@ -12,10 +12,12 @@ AVOIDED_VALUES = {
     "Redis lowers İ to two characters": {"İstanbul"},
     "Redis rounds numbers to 12 digits": {
         "9007199254740993", "12345678901234567890", "0.1234567890123456"},
+    "Redis makes two groups of 0 and -0": {"-0"},
     "only Redis reads this place": {"nan,nan"},
     "only kvorum reads these": {" 13.4,52.5", "13.4,52.5 "},
-    "Redis leaves the whole key out for a bad number": {
-        ("NUMERIC", text) for text in ("", " ", "nan", "1e400", " 5", "5 ", "abc", "1,2")},
+    "Redis leaves the whole key out for a bad value": {
+        *(("NUMERIC", text) for text in ("", " ", "nan", "1e400", " 5", "5 ", "abc", "1,2")),
+        *(("GEO", text) for text in ("", "13.4", "13.4,52.5,1", "181,0", "0,86", "abc"))},
 }
 
 
