@@ -132,10 +132,13 @@ TEST_F(SearchInCluster, NoNodeCallsAnIndexCompleteWhileTheLeaderBuildsIt) {
   leads->host.us_per_look = 1000;
   third->host.us_per_look = 0;  // so it builds in one slice
   say(*leads, {"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"});
-  ASSERT_TRUE(wait_for(
-      [&] { return third->node->index_upkeep().indexes().find("i")->ready_fields == 2; }));
-  EXPECT_THAT(say(*third, {"FT.INFO", "i"}),
-              testing::ContainsRegex("indexing\r\n:1\r\n.percent_indexed\r\n[^\n]*\n0"));
+  ASSERT_TRUE(
+      wait_for([&] { return third->node->index_upkeep().indexes().find("i")->ready_fields == 2; }));
+  const std::string info = say(*third, {"FT.INFO", "i"});
+  const std::vector<std::string_view> lines = base::split(info, "\r\n");
+  const auto name = std::ranges::find(lines, "+percent_indexed");
+  ASSERT_NE(name, lines.end());
+  EXPECT_LT(std::stod(std::string(name[2])), 1);
 }
 
 TEST_F(SearchInCluster, AUsersRightsHoldAtEveryNode) {

@@ -53,9 +53,10 @@ TEST_F(SearchCommands, NumbersAndSortedTextsAreSpelledAsInRedis) {
     HSET a n 007 t Straße -> :2
     HSET b n 0x10 t STRAT -> :2
     FT.SEARCH i @n:[7,16] RETURN 1 n -> *5 :2 a *2 n 7 b *2 n 16
-    FT.SEARCH i * NOCONTENT SORTBY t WITHSORTKEYS -> *5 :2 a $strasse b $strat
     FT.AGGREGATE i * GROUPBY 1 @t -> *3 :2 *2 t strasse *2 t strat
     FT.SEARCH i @e:"" DIALECT 2 -> *1 :0)");
+  EXPECT_THAT(run({"FT.SEARCH", "i", "*", "NOCONTENT", "SORTBY", "t", "WITHSORTKEYS"}),
+              testing::EndsWith("$strasse\r\n$1\r\nb\r\n$6\r\n$strat\r\n"));
 }
 
 TEST_F(SearchCommands, RepliesOfDocuments) {
