@@ -97,7 +97,7 @@ class Standalone(unittest.TestCase):
             node.command("HSET", key, "n", value)
         node.wait_metric('kvorum_search_indexes{state="ready"}', 1)
         metrics = node.wait_metric("kvorum_search_failed_keys", 1)
-        self.assertEqual(metrics["kvorum_search_keys"], 2)
+        self.assertEqual(metrics["kvorum_search_keys"], 3)
         self.assertEqual(metrics['kvorum_search_indexes{state="building"}'], 0)
         self.assertGreater(metrics["kvorum_search_memory_bytes"], 0)
         self.assertNotIn(SECRET, node.get("/metrics")[1])
