@@ -79,7 +79,7 @@ absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& fie
     const std::string_view document = stored.entry.string();
     const absl::StatusOr<json::Matches> matches = json::find_matches(document, field.path.steps);
     if (!matches.ok()) return matches.status();
-    const absl::Status status = for_each_matched_value(document, *matches, field, visit);
+    absl::Status status = for_each_matched_value(document, *matches, field, visit);
     if (!status.ok()) return status;
     return !matches->empty();
   }
