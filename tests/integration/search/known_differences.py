@@ -74,6 +74,8 @@ AVOIDED_COMMANDS = {
     "Redis applies a group's slop, or a phrase's, to the conditions beside it too":
         lambda it: it.query_has(r"slop.*\}\)* [^|]") or (
             it.has("FILTER", "GEOFILTER") and it.query_has('slop|"')),
+    "Redis can ignore a group's slop after another condition":
+        lambda it: it.query_has(r"\) \(.*slop"),
     "Redis's INFIELDS with a NOINDEX field also hides the matches of other conditions":
         lambda it: it.has("INFIELDS") and it.field_has("NOINDEX"),
     "Redis takes a filter of KNN that has only stop words for *":
@@ -130,7 +132,7 @@ def comparable_value(name, value):
     if name == SORT_KEY and value:
         # Redis writes 17 digits, and marks a number that is not SORTABLE as a text.
         with contextlib.suppress(ValueError):
-            return float(value[1:])
+            return (float.fromhex if value[1:].startswith("0x") else float)(value[1:])
     return "nan" if value == "-nan" else value
 
 
