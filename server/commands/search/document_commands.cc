@@ -1,5 +1,5 @@
-// The commands for documents from before indexes followed their keys. Client libraries still send
-// them. They work on ordinary hashes, and use only the index's definition.
+// FT.ADD, FT.DEL, FT.GET and FT.MGET, which redis-py still sends. They work on ordinary hashes, and
+// use only the index's definition.
 #include <array>
 #include <optional>
 #include <string>
@@ -126,11 +126,11 @@ void ft_add_command(CommandContext& context) {
   if (entry != nullptr && !document.replaces) return context.reply.error("Document already exists");
 
   // A partial update also sets an earlier score back to 1.
-  const bool keeps_old_score =
+  const bool has_old_score =
       document.is_partial &&
       !elements_of(context, entry, storage::ValueType::kHash).find(kAddedScoreField).at_end();
   std::vector<std::string_view> scored;
-  if (document.score != 1 || keeps_old_score) {
+  if (document.score != 1 || has_old_score) {
     if (!context.keys.has_room(document.pairs.size_bytes())) return;
     scored.reserve(document.pairs.size() + 2);
     scored.assign(document.pairs.begin(), document.pairs.end());

@@ -134,7 +134,9 @@ TEST_F(SearchInCluster, NoNodeCallsAnIndexCompleteWhileTheLeaderBuildsIt) {
   say(*leads, {"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"});
   ASSERT_TRUE(
       wait_for([&] { return third->node->index_upkeep().indexes().find("i")->ready_fields == 2; }));
+  EXPECT_EQ(say(*third, {"FT.SEARCH", "i", "-@n:[0 0]", "LIMIT", "0", "0"}), counted(20'000));
   const std::string info = say(*third, {"FT.INFO", "i"});
+  EXPECT_THAT(info, testing::HasSubstr("+indexing\r\n:1\r\n"));
   const std::vector<std::string_view> lines = base::split(info, "\r\n");
   const auto name = std::ranges::find(lines, "+percent_indexed");
   ASSERT_NE(name, lines.end());
