@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <ranges>
 #include <utility>
 
 #include "base/text.h"
@@ -189,6 +190,7 @@ void DefinitionParser::add(Field field) {
     field.bit = TextFields(1) << static_cast<int>(text_fields_++);
     if (!field.no_stem) result_.stemmed_fields |= field.bit;
   }
+  field.number = result_.fields.size();
   result_.fields.push_back(std::move(field));
 }
 
@@ -206,6 +208,11 @@ const Field* Definition::find(std::string_view name) const {
 
 bool Definition::has_prefix_of(std::string_view key) const {
   return std::ranges::any_of(prefixes, [key](const auto& each) { return key.starts_with(each); });
+}
+
+void Definition::take_new_fields(Definition altered) {
+  fields.append_range(altered.fields | std::views::drop(fields.size()) | std::views::as_rvalue);
+  stemmed_fields = altered.stemmed_fields;
 }
 
 absl::StatusOr<Definition> parse_definition(std::string_view index, Arguments arguments) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +30,7 @@ using TextFields = absl::uint128;
 inline constexpr TextFields kAllTextFields = absl::Uint128Max();
 
 struct Field {
+  size_t number = 0;       // its place among the definition's fields
   std::string identifier;  // a field of hashes, or a path in documents
   std::string name;        // in queries
   json::Path path;         // in documents
@@ -50,12 +52,10 @@ struct Field {
 struct Definition {
   // Null if there is none.
   [[nodiscard]] const Field* find(std::string_view name) const;
-  // REQUIRES: it is one of `fields`.
-  [[nodiscard]] size_t number_of(const Field& field) const {
-    return static_cast<size_t>(&field - fields.data());
-  }
   [[nodiscard]] bool is_on_json() const { return type == storage::ValueType::kDocument; }
   [[nodiscard]] bool has_prefix_of(std::string_view key) const;
+  // REQUIRES: `altered` is this definition with further fields.
+  void take_new_fields(Definition altered);
 
   storage::ValueType type = storage::ValueType::kHash;
   std::vector<std::string> prefixes;  // at least one
@@ -65,7 +65,7 @@ struct Definition {
   std::optional<std::vector<std::string>> own_stop_words;
   StopWords stop_words = StopWords::of_english();
   std::vector<std::string_view> hints;  // NOOFFSETS and its like, which are only shown
-  std::vector<Field> fields;
+  std::deque<Field> fields;  // searches point to them, also while FT.ALTER appends others
   TextFields stemmed_fields = 0;
 };
 

@@ -32,7 +32,7 @@ struct Document {
   // At the cell with the hash of the text, which that of the words follows.
   [[nodiscard]] Cells text_cells() const { return Cells(extract()).skip(3 + size_t{2} * fields); }
   // False if the field has failed, or has not been read yet.
-  [[nodiscard]] bool has_taken(size_t field) const {
+  [[nodiscard]] bool has_indexed(size_t field) const {
     return field < fields && !(has_failures && has_failed_in(extract(), field));
   }
 

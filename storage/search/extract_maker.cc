@@ -103,7 +103,7 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   add_cell(stored.entry.key());
   for (const Field& field : definition.fields) {
     if (absl::Status status = add_field(field, stored); !status.ok())
-      failures_.push_back({definition.number_of(field), std::move(status)});
+      failures_.push_back({field.number, std::move(status)});
   }
   add_cell(missing_.take_cell());
   const double expiry_ms = first_expiry_ms(stored.entry);
@@ -196,9 +196,7 @@ absl::Status ExtractMaker::add_vector(const Field& field, std::string_view value
 WordCounts ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored) {
   uint64_t length = 0;
   for (const Field& field : definition.fields) {
-    if (field.bit == 0 ||
-        std::ranges::contains(failures_, definition.number_of(field), &Failure::field))
-      continue;
+    if (field.bit == 0 || std::ranges::contains(failures_, field.number, &Failure::field)) continue;
     const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (value.empty() && field.index_empty) add_term({}, once);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 #include <utility>
 
 #include "base/check.h"
@@ -24,11 +25,11 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
 }
 
 void Index::add_new_fields() {
-  CHECK(readers_.empty() && definition_.fields.size() > columns_.size());
+  CHECK(definition_.fields.size() > columns_.size());
   sizes_before_build_ = sizes();
   listed_ = documents_.size();
   next_listed_ = 0;
-  for (const Field& field : std::span(definition_.fields).subspan(columns_.size())) {
+  for (const Field& field : definition_.fields | std::views::drop(columns_.size())) {
     Column& column = columns_.emplace_back();
     if (field.type == FieldType::kTag) {
       trees_.append_range((column.tags = std::make_unique<TermColumn>())->trees());
@@ -47,7 +48,7 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
   const bool stays = entry != nullptr && entry->type() == definition_.type;
   if (!known.has_value() && !stays) return true;
   const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
-  for (IndexReader* reader : readers_) reader->document_changes(number);
+  for (IndexReader* reader : readers_) reader->document_changes(number, !stays);
   if (known.has_value()) uncount(documents_[number]);
   if (!stays) {
     replace_rows(number, {});
@@ -82,7 +83,7 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
 
 void Index::uncount(const Document& document) {
   total_length_ -= document.words.all;
-  listed_ -= is_listed(document) ? 1 : 0;
+  listed_ -= has_unread_fields(document) ? 1 : 0;
   failures_.count -= document.has_failures ? 1 : 0;
   if (document.state == State::kIndexed) cell_bytes_ -= document.size - document.key().size();
 }
@@ -132,7 +133,7 @@ void Index::list(const storage::Entry& entry) {
 }
 
 std::string_view Index::next_listed_key() {
-  for (; !is_listed(documents_[next_listed_]); ++next_listed_)
+  for (; !has_unread_fields(documents_[next_listed_]); ++next_listed_)
     CHECK(next_listed_ + 1 < documents_.end());
   return documents_[next_listed_].key();
 }

@@ -29,7 +29,7 @@ class IndexReader {
   // The keyspace changes or loses this value. The index follows later.
   virtual void value_changes(DocumentNumber document, const storage::Entry& entry) = 0;
   // The index updates or removes the document, or reads it for the first time.
-  virtual void document_changes(DocumentNumber document) = 0;
+  virtual void document_changes(DocumentNumber document, bool is_removed) = 0;
   // The reader is removed with that.
   virtual void index_dropped() = 0;
 
@@ -59,7 +59,7 @@ class Index {
   // Counts the key at once, and leaves its value to a later update().
   void list(const storage::Entry& entry);
   // Call it when fields were appended to the definition. All keys count as listed again, but their
-  // rows stay. REQUIRES: end_readers() was called before the definition changed.
+  // rows stay.
   void add_new_fields();
   // Valid until that key is updated. REQUIRES: listed() > 0.
   [[nodiscard]] std::string_view next_listed_key();
@@ -122,10 +122,10 @@ class Index {
   };
 
   Sizes sizes() const;
-  bool is_listed(const Document& document) const {
+  bool has_unread_fields(const Document& document) const {
     return document.state != Document::State::kFree && document.fields < columns_.size();
   }
-  const Column& column(const Field& field) const { return columns_[definition_.number_of(field)]; }
+  const Column& column(const Field& field) const { return columns_[field.number]; }
   void replace_rows(DocumentNumber number, const ExtractMaker::Result& made);
   // Takes the document out of the sums.
   void uncount(const Document& document);

@@ -78,9 +78,8 @@ void Indexes::begin_build(NamedIndex& named, const Keyspace& keyspace, int64_t n
 
 bool Indexes::add_fields(NamedIndex& named, std::string_view stored, int64_t now_us) {
   if (named.ready_fields == 0 || !only_adds_fields(named.name, named.stored, stored)) return false;
-  named.index->end_readers();  // they point into the definition
   named.stored = stored;
-  *named.definition = *decode_definition(named.name, stored);
+  named.definition->take_new_fields(*decode_definition(named.name, stored));
   const size_t before = named.index->memory_bytes();
   named.index->add_new_fields();
   std::ignore = memory_.resize(before, named.index->memory_bytes());

@@ -50,7 +50,7 @@ class NumberMatcher final : public Matcher {
 
   Hits among(const Hits& candidates) override {
     if (rows_ < candidates.size()) return only_among(listed(), candidates);
-    const size_t field = context_.index.definition().number_of(*query_.field);
+    const size_t field = query_.field->number;
     Hits hits;
     for (const Hit& candidate : candidates) {
       const std::string_view cell =

@@ -61,7 +61,7 @@ PositionLists find_positions(DocumentNumber document, WordParts parts, QueryCont
   const Document& indexed = context.index.documents()[document];
   Position position = 0;
   for (const Field& field : definition.fields) {
-    if (field.bit == 0 || !indexed.has_taken(definition.number_of(field))) continue;
+    if (field.bit == 0 || !indexed.has_indexed(field.number)) continue;
     bool is_first = true;
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;

@@ -69,15 +69,15 @@ void Search::value_changes(DocumentNumber document, const storage::Entry& entry)
     values_.keep(document, entry);
 }
 
-void Search::document_changes(DocumentNumber document) {
+void Search::document_changes(DocumentNumber document, bool is_removed) {
   if (!budget_.status().ok()) return;
   if (is_still_to_judge(document)) {
     judged_.add(document);
     if (index_->is_indexed(document)) judge({{document, 0}});
   }
   if (!ranked_.has(document)) return values_.forget(document);
-  // It may be hidden as expired, with a value that has not changed.
-  if (budget_.status().ok()) values_.keep(document, values_.value_of(document).entry);
+  // A key that is hidden as expired loses its number without a change of its value.
+  if (is_removed && budget_.status().ok()) values_.keep(document, values_.value_of(document).entry);
 }
 
 void Search::index_dropped() {
@@ -238,7 +238,7 @@ double Search::score_of(const Hit& hit) {
 
 void Search::find_sort_key(const Field& field, Result& result) {
   const std::string_view extract = index_->documents()[result.document].extract();
-  const size_t at = index_->definition().number_of(field);
+  const size_t at = field.number;
   budget_.spend(8);
   if (field.type == FieldType::kNumeric) {
     const std::string_view cell = values_in(extract, at);

@@ -57,7 +57,7 @@ class Search final : public MatchStream, IndexReader {
   enum class Phase : uint8_t { kUnlinked, kWalking, kMarking, kJudging, kChoosing, kSorting };
 
   void value_changes(DocumentNumber document, const storage::Entry& entry) override;
-  void document_changes(DocumentNumber document) override;
+  void document_changes(DocumentNumber document, bool is_removed) override;
   void index_dropped() override;
   void leave_index();
 

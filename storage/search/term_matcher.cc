@@ -189,11 +189,9 @@ void TermMatcher::find_by_postings(const Group& group, Term& term, const Hits& c
 }
 
 void TermMatcher::find_by_extract(const Group& group, DocumentNumber document, Hits& hits) {
-  const Definition& definition = context_.index.definition();
   const Document& stored = context_.index.documents()[document];
-  const std::string_view cell =
-      is_of_words() ? stored.text_cells().skip(1).next()
-                    : values_in(stored.extract(), definition.number_of(*query_.field));
+  const std::string_view cell = is_of_words() ? stored.text_cells().skip(1).next()
+                                              : values_in(stored.extract(), query_.field->number);
   for (TermReader each(cell); each.has_term && context_.budget.spend(kStepsPerLookup);
        each.next()) {
     if (const Term* term = group.find(each.term.name))

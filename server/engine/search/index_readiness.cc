@@ -1,7 +1,7 @@
 #include "server/engine/search/index_readiness.h"
 
 #include <algorithm>
-#include <span>
+#include <ranges>
 
 #include "server/engine/search/query_defaults.h"
 #include "storage/search/aggregate/plan.h"
@@ -17,8 +17,9 @@ bool query_uses(const search::Query& query, const search::Field& field) {
                              [&](const search::Query& child) { return query_uses(child, field); });
 }
 
-bool request_uses(const search::QueryRequest& request, std::span<const search::Field> fields) {
-  return std::ranges::any_of(fields, [&](const search::Field& field) {
+bool uses_unread_field(const search::NamedIndex& named, const search::QueryRequest& request) {
+  const auto unread = named.definition->fields | std::views::drop(named.ready_fields);
+  return std::ranges::any_of(unread, [&](const search::Field& field) {
     return query_uses(request.query, field) ||
            (request.nearest != nullptr && request.nearest->field == &field);
   });
@@ -28,19 +29,19 @@ bool request_uses(const search::QueryRequest& request, std::span<const search::F
 bool uses_unread_field(const search::NamedIndex& named, const Command& command,
                        resp::Arguments arguments, const Options& options) {
   const search::Definition& definition = *named.definition;
-  const auto unread = std::span(definition.fields).subspan(named.ready_fields);
   const auto is_unread = [&](const search::Field* field) {
-    return field != nullptr && definition.number_of(*field) >= named.ready_fields;
+    return field != nullptr && field->number >= named.ready_fields;
   };
   if (command.name == "ft.tagvals") return is_unread(definition.find(arguments[2]));
   if (command.name == "ft.aggregate") {
     const auto plan =
         search::parse_aggregate(arguments.subspan(2), definition, query_defaults(options));
-    return plan.ok() && request_uses(plan->request, unread);
+    return plan.ok() && uses_unread_field(named, plan->request);
   }
   const auto request =
       search::parse_request(arguments.subspan(2), definition, query_defaults(options));
-  return request.ok() && (request_uses(*request, unread) || is_unread(request->page.sort_field));
+  return request.ok() &&
+         (uses_unread_field(named, *request) || is_unread(request->page.sort_field));
 }
 
 }  // namespace

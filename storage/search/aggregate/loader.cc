@@ -1,7 +1,6 @@
 // The first stage: it makes a row of each match.
 #include <cmath>
 #include <string>
-#include <tuple>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/text.h"
@@ -54,14 +53,19 @@ class Loader final : public Stage {
   }
 
  private:
+  struct FieldValues {
+    Value first_number;  // of a numeric field. Like the index, it skips null.
+    Value tags;          // a list, if there are several and a step reads them; else missing
+  };
+
   Value value_of(const Load& load, const Match& match);
   Value of_hash_field(const Load& load, const IndexedValue& hash);
   Value of_whole_hash(const IndexedValue& hash);
   Value of_path(const Load& load, std::string_view document);
   Value seen_of_path(const Load& load, std::string_view first);
-  // Nullopt if the field has failed. A list if it has several tags; else missing.
-  std::optional<Value> tags_of(const Load& load, std::string_view document,
-                               const json::Matches& matches);
+  // Nullopt if the field has failed.
+  std::optional<FieldValues> values_of(const Load& load, std::string_view document,
+                                       const json::Matches& matches);
   Value of_json(std::string_view text);
 
   Value of_text(std::string_view text) {
@@ -132,25 +136,19 @@ Value Loader::of_path(const Load& load, std::string_view document) {
   const bool is_array = json::kind_of(first) == json::Kind::kArray;
   const bool is_single = matches.size() == 1 && !is_array;
   Value seen = seen_of_path(load, first);
-  if (seen.is_null() && has_type(load, FieldType::kNumeric)) {
-    // Like the index, it skips null. tags_of() finds out whether the field has failed.
-    std::ignore =
-        for_each_matched_value(document, matches, *load.field, [&](std::string_view text) {
-          if (seen.is_null()) seen = of_json(text);
-        });
-  }
+  std::optional<FieldValues> values = values_of(load, document, matches);
+  if (values.has_value() && !values->first_number.is_missing()) seen = values->first_number;
   Value shown = seen;
   if (load.shows_all && !(is_single && is_sortable(load))) {
     shown = of_text(as_json_array(document, matches, budget_));
   } else if (is_array && (load.is_named || !is_sortable(load))) {
     shown = of_text(first);
   }
-  std::optional<Value> items = tags_of(load, document, matches);
-  if (!items.has_value()) return of_failed_field(load, std::move(shown));
+  if (!values.has_value()) return of_failed_field(load, std::move(shown));
   if (is_single && !load.shows_all) return seen;
   // GROUPBY takes the first value alone, or the group's key would show one member's whole array.
-  if (items->is_missing() && !load.shows_all) items = list_of(seen);
-  return Value::of_forms({seen, std::move(shown), *std::move(items)});
+  Value items = values->tags.is_missing() && !load.shows_all ? list_of(seen) : values->tags;
+  return Value::of_forms({seen, std::move(shown), std::move(items)});
 }
 
 // Of an array it is the first element. But up to dialect 2 Redis mostly has the array's text, which
@@ -163,24 +161,28 @@ Value Loader::seen_of_path(const Load& load, std::string_view first) {
   return elements.next() ? of_json(elements.value()) : Value();
 }
 
-std::optional<Value> Loader::tags_of(const Load& load, std::string_view document,
-                                     const json::Matches& matches) {
-  if (load.field == nullptr) return Value();
+std::optional<Loader::FieldValues> Loader::values_of(const Load& load, std::string_view document,
+                                                     const json::Matches& matches) {
+  FieldValues values;
+  if (load.field == nullptr) return values;
   const bool collects =
-      load.field->type == FieldType::kTag &&
+      load.is_read && load.field->type == FieldType::kTag &&
       (matches.size() > 1 || json::kind_of(matches.front().in(document)) == json::Kind::kArray);
   absl::flat_hash_set<std::string> known;
   ValueList tags;
-  const auto add = [&](std::string_view tag) {
-    if (!budget_.spend(4) || !collects || !budget_.may_allocate(4 * tag.size() + 256)) return;
-    if (!known.emplace(tag).second) return;
-    if (!load.shows_all) return tags.push_back(Value::of_text(tag));
+  const auto add = [&](std::string_view text) {
+    if (has_type(load, FieldType::kNumeric) && values.first_number.is_missing())
+      values.first_number = of_json(text);
+    if (!budget_.spend(4) || !collects || !budget_.may_allocate(4 * text.size() + 256)) return;
+    if (!known.emplace(text).second) return;
+    if (!load.shows_all) return tags.push_back(Value::of_text(text));
     std::string array = "[";
-    json::append_quoted(array, tag);
-    tags.push_back(Value::of_forms({Value::of_text(tag), Value::of_text(array + "]")}));
+    json::append_quoted(array, text);
+    tags.push_back(Value::of_forms({Value::of_text(text), Value::of_text(array + "]")}));
   };
   if (!for_each_matched_value(document, matches, *load.field, add).ok()) return std::nullopt;
-  return collects ? Value::of_list(std::move(tags)) : Value();
+  if (collects) values.tags = Value::of_list(std::move(tags));
+  return values;
 }
 
 Value Loader::of_json(std::string_view text) {

@@ -25,10 +25,14 @@ Slot Properties::add_slot(size_t& row_size) {
 }
 
 Slot Properties::read(std::string_view name, std::string_view error_if_unknown) {
-  if (const Column* column = find(name)) return column->slot;
+  if (const Column* column = find(name)) {
+    const auto wanted = std::ranges::find(wanted_, column->slot, &Wanted::slot);
+    if (wanted != wanted_.end() && !is_grouped()) wanted->is_read = true;
+    return column->slot;
+  }
   if (is_grouped()) in_.fail(error_if_unknown);
   const Slot slot = write(name);
-  wanted_.push_back({std::string(name), slot, std::string(error_if_unknown)});
+  wanted_.push_back({std::string(name), slot, std::string(error_if_unknown), true});
   return slot;
 }
 
@@ -112,6 +116,7 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
                 .path = field->path,
                 .field = field,
                 .is_named = is_named,
+                .is_read = wanted.is_read,
                 .shows_all = shows_all};
   }
   if (wanted.source == kKeyProperty) return Load{kKey, wanted.slot};

@@ -32,6 +32,7 @@ struct Load {
   json::Path path = {};
   const Field* field = nullptr;  // if the index has one of that name
   bool is_named = false;         // by LOAD
+  bool is_read = false;          // by a step, and not only shown
   bool shows_all = false;        // all matches of the path, as from dialect 3 on
 };
 

@@ -91,14 +91,14 @@ FT.AGGREGATE i * WITHCURSOR MAXIDLE -1
 ... -> -Bad arguments for MAXIDLE: Value is outside acceptable bounds)");
 }
 
-TEST_F(IndexChanges, ACursorOutlastsAMoveOfItsAliasButNoAlter) {
+TEST_F(IndexChanges, ACursorOutlastsAMoveOfItsAliasAndAnAlter) {
   check("FT.ALIASADD a i -> +OK");
   const std::string first = open_cursor("", "a"), second = open_cursor();
   check(R"(FT.CREATE j SCHEMA t TAG -> +OK
 FT.ALIASUPDATE a j -> +OK)");
   EXPECT_EQ(ask("FT.CURSOR READ a " + first + " COUNT 5"), "*2 *2 :1 *2 n 2 :0");
   check("FT.ALTER i SCHEMA ADD n NUMERIC -> +OK");
-  EXPECT_EQ(ask("FT.CURSOR READ i " + second), "-Cursor not found, id: " + second);
+  EXPECT_EQ(ask("FT.CURSOR READ i " + second + " COUNT 5"), "*2 *2 :1 *2 n 2 :0");
 }
 
 TEST_F(IndexChanges, AUserNeedsTheRightsOfTheIndexBehindACursorOrAlias) {

@@ -42,11 +42,12 @@ class LongSearch : public VectorFixture {
     }
     if (random_.one_in(2)) settle();
   }
-  void expect_one_moment(const Words& words) {
+  void expect_one_moment(const Words& words, const std::string& meanwhile = "") {
     const std::string expected = at_once(words);
     ASSERT_TRUE(expected.starts_with('*')) << expected;
     execute(*reader_, words);
     EXPECT_NE(reader_->waits_for, nullptr) << words[2];
+    if (!meanwhile.empty()) check(meanwhile);
     for (; reader_->waits_for != nullptr; tick()) change_keys();
     settle();
     take(*client);
@@ -109,6 +110,18 @@ TEST_F(LongSearch, AllReadsOfACursorShowItsFirstMoment) {
   EXPECT_TRUE(read == all);
   tick();
   EXPECT_TRUE(node->index_upkeep().long_searches().cursors().empty());
+}
+
+TEST_F(LongSearch, ItGoesOnWhileFieldsAreAdded) {
+  prepare("FLAT");
+  int added = 0;
+  for (const char* query : {"walk | red", "\"red oak\"", "@n:[3 90] -tall", "*=>[KNN 300 @v $v]"}) {
+    // The new field has the same words again, which changes all scores.
+    expect_one_moment(
+        with_vector("FT.SEARCH", query, "WITHSCORES SCORER TFIDF LIMIT 5 900"),
+        base::concat("FT.ALTER i SCHEMA ADD w AS w", added, " TEXT t AS t", added, " TAG -> +OK"));
+    for (++added; node->index_upkeep().tick_wanted();) tick();
+  }
 }
 
 TEST_F(LongSearch, ItFailsIfItsIndexGoes) {
