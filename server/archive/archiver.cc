@@ -9,7 +9,6 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/disk/old_formats.h"
 #include "storage/keyspace/system_string.h"
@@ -48,6 +47,7 @@ Archiver::Archiver(TaskContext& task, Persistence& persistence, const ShutDown& 
   log_.jobs = make_jobs(task, *location);
   bulk_.jobs = make_jobs(task, *location);
   uploader_.emplace(*log_.jobs);
+  history_watch_.emplace(task, log_.jobs->access().store);
 }
 
 bool Archiver::tick() {
@@ -77,7 +77,8 @@ bool Archiver::tick() {
     start_bulk_job();
     archived = advance_hold();
   }
-  look_without_leader();
+  if (history_watch_->poll_without_leader(lead_.has_value(), !bulk_.busy && !stopping()))
+    note_other_histories();
   hold_.tick(archived);
   return false;
 }
@@ -121,8 +122,8 @@ void Archiver::follow_leadership() {
   }
   if (lead_.has_value() || !log.leading() || !task_.cluster.status.serves()) return;
   ++leaderships_;
-  lead_ = Leadership{log.term(), ArchiveState(now_us())};
-  lead_->look_us = now_us() + look_interval_us();
+  lead_.emplace(Leadership{log.term(), ArchiveState(now_us()), MissingLog(task_, hold_)});
+  history_watch_->note_new_leadership();
   for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
   log_.next_us = bulk_.next_us = 0;
 }
@@ -162,13 +163,13 @@ void Archiver::release_retired_snapshot() {
 
 void Archiver::start_log_job() {
   // A small disk cannot keep the log of a whole interval.
-  const bool is_pressed = archive().takes_log() && !lead_->lacks_log_since_us.has_value() &&
+  const bool is_pressed = archive().takes_log() && !lead_->missing_log.is_missing() &&
                           persistence_.room().crowds_disk(archive().covered());
   if ((stopping() || is_pressed) && log_.outcome.ok()) log_.next_us = 0;
   if (!is_free(log_)) return;
   if (archive().is(Phase::kSurveying)) survey();
   if (!archive().takes_log()) return;
-  if (lead_->why_log_lacks.has_value()) return borrow_log();
+  if (lead_->missing_log.is_borrowing()) return upload_borrowed_log();
   upload_log();
 }
 
@@ -181,9 +182,7 @@ void Archiver::start_bulk_job() {
   if (!is_free(bulk_) || !archive().takes_log()) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
   if (now_us() >= lead_->check_us) return check_and_prune();
-  if (now_us() < lead_->look_us) return;
-  lead_->look_us = now_us() + look_interval_us();
-  look_for_other_histories();
+  if (history_watch_->poll_as_leader()) note_other_histories();
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
@@ -200,7 +199,7 @@ bool Archiver::may_stop(StopStage stage) {
   const bool waits_longer = store_works && now_us() - *stopping_since_us_ < kWorkingStoreUs;
   if (stage == StopStage::kNow || (stage == StopStage::kOverdue && !waits_longer)) return true;
   // Without the log, this node can add nothing.
-  if (lead_.has_value() && lead_->lacks_log_since_us.has_value()) return !log_.busy;
+  if (lead_.has_value() && lead_->missing_log.is_missing()) return !log_.busy;
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.outcome.ok()) return true;
@@ -312,7 +311,7 @@ void Archiver::survey_again() {
 void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   lead_->has_history = found.has_history;
   if (found.own.has_value()) {
-    lead_->lacks_log_since_us.reset();
+    lead_->missing_log.note_found();
     lead_->due_snapshot.reset();
     return archive().continue_at(*found.own, now_us());
   }
@@ -328,62 +327,44 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   const auto own = std::ranges::find_if(found.earlier, is_own);
   constexpr std::string_view kReason = "this node's log does not go back that far";
   if (own == found.earlier.end()) {
-    if (!found.earlier.empty() && !lead_->gap_logged) {
-      if (leaves_log_to_another(found.earlier.front().tip.lsn, /*member_may_answer=*/false)) return;
-      log_gap(found.earlier.front().tip.lsn, kReason);
-    }
+    if (found.earlier.empty() || lead_->missing_log.has_logged_gap())
+      return archive().need_chain(now_us());
+    const MissingLog::Step step = lead_->missing_log.wait_or_give_up(
+        found.earlier.front().tip.lsn, kReason, /*member_may_answer=*/false);
+    if (step == MissingLog::Step::kWait) return pause_log_jobs();
+    log_.next_us = 0;
     return archive().need_chain(now_us());
   }
   if (own->tip == archive().tip()) return archive().need_chain(now_us());
   lead_->due_snapshot.reset();
   archive().continue_at(*own, now_us());
-  if (own->tip.lsn.next() != oldest) note_gap(kReason);
+  if (own->tip.lsn.next() != oldest) start_borrowing(kReason);
 }
 
-// True while a member that still has the log may send it or take over, so that the archive gets no
-// gap.
-bool Archiver::leaves_log_to_another(Lsn after, bool member_may_answer) {
-  constexpr int64_t kPatienceUs = 30 * kSecondUs;  // that voter may be restarting
-  hold_.note_lack_of(after.next());
-  if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
-  if (now_us() - *lead_->lacks_log_since_us >= kPatienceUs) return false;
-  log_.next_us = now_us() + kSecondUs;
-  return task_.cluster->storage().hand_over_for_archive(after.next()) || member_may_answer;
-}
+void Archiver::pause_log_jobs() { log_.next_us = now_us() + kSecondUs; }
 
-void Archiver::log_gap(Lsn after, std::string_view reason) {
-  lead_->lacks_log_since_us.reset();
+void Archiver::start_borrowing(std::string_view reason) {
+  lead_->missing_log.start_borrowing(reason);
   log_.next_us = 0;
-  lead_->gap_logged = true;
-  task_.host.log(LogLevel::kError,
-                 base::concat("ALARM: the archive has a gap after lsn ", after.value(),
-                              ", and continues with a new snapshot: ", reason));
+  upload_borrowed_log();
 }
 
-void Archiver::note_gap(std::string_view reason) {
-  if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
-  lead_->why_log_lacks = std::string(reason);
-  log_.next_us = 0;
-  borrow_log();
-}
-
-void Archiver::borrow_log() {
-  const Lsn first = archive().tip().lsn.next(), oldest = task_.log.wal().oldest_lsn();
+void Archiver::upload_borrowed_log() {
+  const Lsn tip = archive().tip().lsn, oldest = task_.log.wal().oldest_lsn();
   // This node's log begins too late, or is damaged.
-  const Lsn last = first < oldest ? oldest.previous() : std::max(first, uploadable().lsn);
-  absl::StatusOr<std::string> records = task_.cluster->storage().borrow_log(first, last);
-  if (records.ok() && records->empty()) return;
-  const std::string reason = *std::exchange(lead_->why_log_lacks, std::nullopt);
-  if (records.ok()) {
-    lead_->lacks_log_since_us.reset();
+  const Lsn last = tip.next() < oldest ? oldest.previous() : std::max(tip.next(), uploadable().lsn);
+  MissingLog::Answer answer = lead_->missing_log.borrow(tip, last);
+  if (answer.step == MissingLog::Step::kUpload) {
     LogUpload upload = next_upload(/*flush=*/true);
-    upload.borrowed = *std::move(records);
-    return run_upload(std::move(upload), Lsn::max());
+    upload.borrowed = std::move(answer.records);
+    run_upload(std::move(upload), Lsn::max());
+  } else if (answer.step == MissingLog::Step::kWait) {
+    pause_log_jobs();
+  } else if (answer.step == MissingLog::Step::kGiveUp) {
+    log_.next_us = 0;
+    archive().need_chain(now_us());
+    lead_->due_snapshot.reset();
   }
-  if (leaves_log_to_another(archive().tip().lsn, absl::IsUnavailable(records.status()))) return;
-  log_gap(archive().tip().lsn, reason);
-  archive().need_chain(now_us());
-  lead_->due_snapshot.reset();
 }
 
 void Archiver::upload_log() {
@@ -427,13 +408,13 @@ void Archiver::run_upload(LogUpload upload, Lsn wanted) {
       },
       [this, wanted](const absl::StatusOr<LogProgress>& progress) {
         if (absl::IsOutOfRange(progress.status()))
-          note_gap(base::view(progress.status().message()));
+          start_borrowing(base::view(progress.status().message()));
         if (progress.ok()) take_progress(*progress, wanted);
       });
 }
 
 void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
-  lead_->lacks_log_since_us.reset();
+  lead_->missing_log.note_found();
   archive().log_read(progress.last);
   lead_->needs_check |= progress.needs_check;
   // Only an upload of all waiting writes begins an interval.
@@ -442,8 +423,7 @@ void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
   if (!progress.object.has_value()) return;
   lead_->idle_since_us.reset();
   archive().log_uploaded(*progress.object, progress.plain_bytes);
-  // Steady uploads show by their times that this cluster runs, and spare the billed listings.
-  if (log_.jobs->access().store.downloads()) lead_->look_us = now_us() + look_interval_us();
+  history_watch_->note_log_upload();
   ++counts_.objects;
   counts_.bytes += progress.object->bytes;
 }
@@ -563,36 +543,12 @@ void Archiver::check_and_prune(bool sets_outcome) {
       sets_outcome);
 }
 
-// A cluster that has lost its majority still runs, so each of its members says that.
-void Archiver::look_without_leader() {
-  const ClusterStorage& cluster = task_.cluster->storage();
-  if (lead_.has_value() || task_.log.leading() || cluster.leaders_archive_hold().has_value())
-    return leaderless_look_us_.reset();
-  if (!leaderless_look_us_.has_value()) leaderless_look_us_ = now_us() + look_interval_us();
-  if (now_us() < *leaderless_look_us_ || bulk_.busy || stopping()) return;
-  leaderless_look_us_.reset();
-  if (cluster.use_of_archive() == OutsideUse::kAllowed) look_for_other_histories();
-}
-
-// An idle cluster uploads nothing. To a later restore, a drill beside it would look like its
-// replacement.
-void Archiver::look_for_other_histories() {
-  const storage::Identity& identity = task_.log.disk().identity();
-  if (std::max(identity.version, task_.cluster->storage().version()) <
-      storage::kArchiveBesideVersion)
-    return;
+void Archiver::note_other_histories() {
   run(
       bulk_,
-      [incarnation = identity.incarnation, origin = own_origin()](ArchiveJobs& jobs) {
-        return jobs.note_other_histories(incarnation, origin);
-      },
+      [incarnation = task_.log.disk().identity().incarnation, origin = own_origin()](
+          ArchiveJobs& jobs) { return jobs.note_other_histories(incarnation, origin); },
       [](const absl::StatusOr<size_t>&) {}, /*sets_outcome=*/false);
-}
-
-int64_t Archiver::look_interval_us() const {
-  constexpr int64_t kDirectoryUs = 200'000;
-  if (!log_.jobs->access().store.downloads()) return kDirectoryUs;
-  return (task_.options.archive_interval_s + 1) * kSecondUs;  // longer than between two uploads
 }
 
 storage::ArchiveWriter Archiver::writer() const {

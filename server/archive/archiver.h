@@ -10,14 +10,16 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
+#include <string_view>
 
 #include "server/archive/archive_hold.h"
 #include "server/archive/archive_jobs.h"
 #include "server/archive/archive_lag.h"
 #include "server/archive/archive_state.h"
 #include "server/archive/handlers.h"
+#include "server/archive/history_watch.h"
 #include "server/archive/log_uploader.h"
+#include "server/archive/missing_log.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
@@ -63,20 +65,18 @@ class Archiver final : public LoopParticipant {
   struct Leadership {
     storage::Term term;
     ArchiveState archive;
+    MissingLog missing_log;
     ArchiveLag lag = {};
-    bool has_history = false, gap_logged = false;
+    bool has_history = false;
     std::optional<storage::Lsn> sync_goal = {};  // a due upload waits until this record is synced
     std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
     std::optional<DueSnapshot> due_snapshot = {};
     std::optional<NewChain> new_chain = {};
-    std::optional<int64_t> lacks_log_since_us = {};  // while another member may still have it
-    std::optional<std::string> why_log_lacks = {};   // while the other members are asked for it
     int64_t next_empty_hold_us = 0;
     // Set when the node has ceased to lead, and still uploads at least up to here.
     std::optional<storage::Lsn> last_commit = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
-    int64_t look_us = 0;       // for other histories
 
     [[nodiscard]] bool has_ended() const { return last_commit.has_value(); }
   };
@@ -101,10 +101,9 @@ class Archiver final : public LoopParticipant {
   void survey();
   void survey_again();
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
-  [[nodiscard]] bool leaves_log_to_another(storage::Lsn after, bool member_may_answer);
-  void log_gap(storage::Lsn after, std::string_view reason);
-  void note_gap(std::string_view reason);
-  void borrow_log();
+  void pause_log_jobs();
+  void start_borrowing(std::string_view reason);
+  void upload_borrowed_log();
   void upload_log();
   [[nodiscard]] LogUpload next_upload(bool flush);
   void run_upload(LogUpload upload, storage::Lsn wanted);
@@ -112,9 +111,7 @@ class Archiver final : public LoopParticipant {
   void seek_snapshot();
   void upload_snapshot();
   void check_and_prune(bool sets_outcome = true);
-  void look_without_leader();
-  void look_for_other_histories();
-  [[nodiscard]] int64_t look_interval_us() const;
+  void note_other_histories();
   [[nodiscard]] storage::Position uploadable() const;
   [[nodiscard]] storage::Lsn goal() const {
     return lead_->last_commit.value_or(task_.log.commit().lsn);
@@ -137,13 +134,13 @@ class Archiver final : public LoopParticipant {
   ArchiveHold hold_;
   Worker log_{Lane::kArchiveLog, 4'000'000}, bulk_{Lane::kArchiveBulk, 60'000'000};
   std::optional<LogUploader> uploader_;  // for the thread of `log_`; nullopt: there is no archive
+  std::optional<HistoryWatch> history_watch_;  // set if `uploader_` is
   bool removed_downloads_ = false;
   std::optional<Leadership> lead_;
   uint64_t leaderships_ = 0;  // so far; tells the results of earlier ones apart
   const int64_t started_us_;
   int64_t tick_us_ = 0;
   std::optional<int64_t> stopping_since_us_;
-  std::optional<int64_t> leaderless_look_us_;  // for other histories; nullopt: there is a leader
   ArchiveFigures::Counts counts_;
 };
 
