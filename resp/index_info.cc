@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cstddef>
+#include <format>
 #include <span>
 #include <utility>
 
@@ -29,9 +30,7 @@ std::string as_float_text(std::string_view text) {
   float number = 0;
   const char* const end = text.data() + text.size();
   if (std::from_chars(text.data(), end, number).ec != std::errc()) return std::string(text);
-  std::array<char, 32> digits{};
-  char* const begin = digits.data();
-  return {begin, std::to_chars(begin, begin + digits.size(), number).ptr};
+  return std::format("{}", number);
 }
 
 std::string with_blanks(std::span<const std::string> words) {

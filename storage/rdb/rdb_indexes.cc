@@ -2,10 +2,9 @@
 // words and synonyms if the flags say so, its idle time, and its aliases.
 #include "storage/rdb/rdb_indexes.h"
 
-#include <array>
 #include <bit>
-#include <charconv>
 #include <cstddef>
+#include <format>
 #include <initializer_list>
 #include <optional>
 #include <span>
@@ -80,9 +79,7 @@ class IndexListParser {
   std::string real() {
     const IndexListPart* part = take(rdb_module::kDouble);
     const double value = part == nullptr ? 0.0 : std::bit_cast<double>(part->number);
-    std::array<char, 32> digits{};
-    char* const begin = digits.data();
-    return {begin, std::to_chars(begin, begin + digits.size(), value).ptr};
+    return std::format("{}", value);
   }
   // The word at the place that the next number gives.
   std::string_view choice(std::string_view words) {

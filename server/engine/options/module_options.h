@@ -3,11 +3,15 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "base/text.h"
+#include "storage/search/aggregate/limits.h"
+#include "storage/search/limits.h"
 
 namespace kvorum::server {
 
@@ -32,6 +36,14 @@ struct ModuleOption {
   std::string_view value = {};  // how kvorum behaves, unless the option is followed
 };
 
+// The number in decimal, with a zero byte at its end.
+template <uint64_t kNumber>
+inline constexpr auto kLimitText = [] {
+  std::array<char, 21> text{};
+  std::to_chars(text.data(), text.data() + text.size() - 1, kNumber);
+  return text;
+}();
+
 inline constexpr ModuleOption kModuleOptions[] = {
     {"search-default-dialect", "DEFAULT_DIALECT"},
     {"search-default-scorer", "DEFAULT_SCORER"},
@@ -41,13 +53,18 @@ inline constexpr ModuleOption kModuleOptions[] = {
     {"search-ext-load", "EXTLOAD", ModuleOption::Use::kFixed, ""},
     {"search-min-stem-len", "MINSTEMLEN", ModuleOption::Use::kFixed, "4"},
     {"search-multi-text-slop", "MULTI_TEXT_SLOP", ModuleOption::Use::kFixed, "100"},
-    {"search-cursor-max-idle", "CURSOR_MAX_IDLE", ModuleOption::Use::kIgnored, "300000"},
-    {"search-index-cursor-limit", "INDEX_CURSOR_LIMIT", ModuleOption::Use::kIgnored, "128"},
+    {"search-cursor-max-idle", "CURSOR_MAX_IDLE", ModuleOption::Use::kIgnored,
+     kLimitText<search::kMaxCursorIdleMs>.data()},
+    {"search-index-cursor-limit", "INDEX_CURSOR_LIMIT", ModuleOption::Use::kIgnored,
+     kLimitText<search::kMaxCursors>.data()},
     {"search-max-aggregate-results", "MAXAGGREGATERESULTS", ModuleOption::Use::kIgnored,
-     "2147483648"},
-    {"search-max-prefix-expansions", "MAXEXPANSIONS", ModuleOption::Use::kIgnored, "200000"},
-    {"search-max-prefix-expansions", "MAXPREFIXEXPANSIONS", ModuleOption::Use::kIgnored, "200000"},
-    {"search-max-search-results", "MAXSEARCHRESULTS", ModuleOption::Use::kIgnored, "1000000"},
+     kLimitText<search::kMaxAggregateLimit>.data()},
+    {"search-max-prefix-expansions", "MAXEXPANSIONS", ModuleOption::Use::kIgnored,
+     kLimitText<search::kMaxExpansions>.data()},
+    {"search-max-prefix-expansions", "MAXPREFIXEXPANSIONS", ModuleOption::Use::kIgnored,
+     kLimitText<search::kMaxExpansions>.data()},
+    {"search-max-search-results", "MAXSEARCHRESULTS", ModuleOption::Use::kIgnored,
+     kLimitText<search::kMaxResults>.data()},
     {"search-on-timeout", "ON_TIMEOUT", ModuleOption::Use::kIgnored, "fail"},
     {"bf-error-rate", "ERROR_RATE"},
     {"bf-error-rate", "bf.bloom-fp-rate"},

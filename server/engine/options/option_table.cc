@@ -1,9 +1,9 @@
 // OptionTable: finds options, and converts their values from and to text.
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <charconv>
 #include <concepts>
+#include <format>
 #include <utility>
 #include <variant>
 
@@ -186,11 +186,7 @@ struct Getter {
     return absl::StrFormat("%o", values.*field);
   }
   std::string operator()(uint64_t Options::*field) const { return std::to_string(values.*field); }
-  std::string operator()(double Options::*field) const {
-    std::array<char, 32> digits{};
-    char* const begin = digits.data();
-    return {begin, std::to_chars(begin, begin + digits.size(), values.*field).ptr};
-  }
+  std::string operator()(double Options::*field) const { return std::format("{}", values.*field); }
   std::string operator()(std::string Options::*field) const { return values.*field; }
   std::string operator()(std::vector<std::string> Options::*field) const {
     return absl::StrJoin(values.*field, " ");
