@@ -134,10 +134,7 @@ uint64_t ClientEviction::close_largest(uint64_t limit, BytesOf own_bytes_of) {
     own += bytes;
     if (session.settings.no_evict) return;
     if (const size_t all = bytes + session.output.shared_bytes(); all > limit) {
-      task_.host.log(LogLevel::kWarning,
-                     base::concat("client id=", session.id, " addr=", session.connection.address,
-                                  " closed: its buffers alone take ", all,
-                                  " bytes, more than maxmemory-clients"));
+      log_oversized_client(session, all);
       return close(session);
     }
     if (bytes > 0) candidates.emplace_back(bytes, &session);
@@ -151,6 +148,18 @@ uint64_t ClientEviction::close_largest(uint64_t limit, BytesOf own_bytes_of) {
     close(*session);
   }
   return total();
+}
+
+// Rate-limited: a client can connect and pass the limit again and again.
+void ClientEviction::log_oversized_client(const Session& session, size_t bytes) {
+  constexpr int64_t kLogIntervalUs = 1'000'000;
+  const int64_t now_us = task_.clock.monotonic_us();
+  if (now_us < next_oversized_log_us_) return;
+  next_oversized_log_us_ = now_us + kLogIntervalUs;
+  task_.host.log(LogLevel::kWarning,
+                 base::concat("client id=", session.id, " addr=", session.connection.address,
+                              " closed: its buffers alone take ", bytes,
+                              " bytes, more than maxmemory-clients"));
 }
 
 }  // namespace kvorum::server

@@ -55,10 +55,12 @@ class ClientEviction {
   void for_each_client(absl::FunctionRef<void(Session&)> visit);
   uint64_t evict_down_to(uint64_t limit, BytesOf own_bytes_of);
   uint64_t close_largest(uint64_t limit, BytesOf own_bytes_of);
+  void log_oversized_client(const Session& session, size_t bytes);
 
   TaskContext& task_;
   const Sessions& sessions_;
   ReplyGates& gates_;
+  int64_t next_oversized_log_us_ = 0;  // monotonic
 };
 
 }  // namespace kvorum::server

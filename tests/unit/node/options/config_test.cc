@@ -206,5 +206,15 @@ TEST_F(ConfigCommands, TheLargestClientsAreEvictedUnlessTheyAreSpared) {
   EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("closed: its buffers alone take")));
 }
 
+TEST_F(ConfigCommands, OversizedClientsAreLoggedWithARateLimit) {
+  EXPECT_EQ(run({"CONFIG", "SET", "maxmemory-clients", "1mb"}), kOk);
+  for (int i = 0; i < 2; ++i) {
+    execute(connect(), {"ECHO", std::string(2'000'000, 'x')});
+    node->client_eviction().evict();
+  }
+  EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:2\r\n"));
+  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("its buffers alone take")).Times(1));
+}
+
 }  // namespace
 }  // namespace kvorum::server
