@@ -18,7 +18,7 @@ SourceIndexes::SourceIndexes(Node& node, const std::string& address,
     : node_(node),
       channel_(node.host(), LinkKind::kMigration, kSourceIndexesSlot, *this),
       heard_us_(node.clock().patience_us()),
-      defined_(in_copy.all.begin(), in_copy.all.end()) {
+      indexes_to_create_(in_copy.all.begin(), in_copy.all.end()) {
   if (in_copy.state == storage::RdbIndexes::State::kRead) return;
   if (in_copy.state == storage::RdbIndexes::State::kUnreadable)
     obstacle_ =
@@ -55,9 +55,9 @@ void SourceIndexes::take(const resp::Reply& reply) {
     if (!commands.empty()) channel_.send(std::move(commands));
   } else {
     if (failed) {
-      undefined_[asked_.front()] = reply.text;
+      info_errors_[asked_.front()] = reply.text;
     } else {
-      defined_.push_back(
+      indexes_to_create_.push_back(
           {.name = asked_.front(), .arguments = resp::read_index_info(reply).arguments});
     }
     asked_.pop_front();
@@ -68,7 +68,7 @@ void SourceIndexes::take(const resp::Reply& reply) {
 void SourceIndexes::give_up(std::string_view reason) {
   channel_.hang_up();
   if (awaits_list_) obstacle_ = "FT._LIST cannot list the indexes: " + shown_text(reason);
-  for (; !asked_.empty(); asked_.pop_front()) undefined_[asked_.front()] = reason;
+  for (; !asked_.empty(); asked_.pop_front()) info_errors_[asked_.front()] = reason;
 }
 
 bool SourceIndexes::poll_done() {
@@ -82,14 +82,14 @@ bool SourceIndexes::create_next(SourceSession& session) {
   if (!obstacle_.empty()) {
     SearchObstacles(node_).add(SearchObstacles::Subject::kSource, "indexes", obstacle_);
     obstacle_.clear();
-  } else if (!undefined_.empty()) {
-    const auto first = undefined_.begin();
+  } else if (!info_errors_.empty()) {
+    const auto first = info_errors_.begin();
     SearchObstacles(node_).add(SearchObstacles::Subject::kIndex, first->first,
                                "is left out, as FT.INFO has failed: " + shown_text(first->second));
-    undefined_.erase(first);
-  } else if (!defined_.empty()) {
-    create(defined_.front(), session);
-    defined_.pop_front();
+    info_errors_.erase(first);
+  } else if (!indexes_to_create_.empty()) {
+    create(indexes_to_create_.front(), session);
+    indexes_to_create_.pop_front();
   } else {
     return false;
   }

@@ -41,9 +41,9 @@ class SourceIndexes final : public ChannelListener {
   bool awaits_login_ = false;
   bool awaits_list_ = true;
   std::deque<std::string> asked_;  // the names whose FT.INFO is awaited
-  std::deque<storage::RdbIndex> defined_;
-  std::map<std::string, std::string> undefined_;  // the error of FT.INFO, by name
-  std::string obstacle_;                          // that concerns all indexes
+  std::deque<storage::RdbIndex> indexes_to_create_;
+  std::map<std::string, std::string> info_errors_;  // the error of FT.INFO, by name
+  std::string obstacle_;                            // that concerns all indexes
 };
 
 }  // namespace kvorum::server
