@@ -164,9 +164,9 @@ IndexInfo read_index_info(const Reply& info) {
   add("ON", value_named(definition, "key_type").text, "");
   add("FILTER", value_named(definition, "filter").text, "");
   add("LANGUAGE", base::lower(value_named(definition, "default_language").text), "english");
-  add("LANGUAGE_FIELD", value_named(definition, "language_field").text, "__language");
-  add("SCORE_FIELD", value_named(definition, "score_field").text, "__score");
-  add("PAYLOAD_FIELD", value_named(definition, "payload_field").text, "__payload");
+  add("LANGUAGE_FIELD", value_named(definition, "language_field").text, "");
+  add("SCORE_FIELD", value_named(definition, "score_field").text, "");
+  add("PAYLOAD_FIELD", value_named(definition, "payload_field").text, "");
   const std::string score = value_named(definition, "default_score").text;
   add("SCORE", score.empty() ? std::string("0") : as_float_text(score), "1");
   IndexWords prefixes;

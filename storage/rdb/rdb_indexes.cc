@@ -155,15 +155,10 @@ void IndexListParser::read_rule(IndexWords& words) {
   const std::string_view type = text();
   add_words(words, {"ON", type});
   add_counted_words(words, "PREFIX", texts());
-  // `unset`: what old releases have stored for an option that was not given.
-  const auto read_option = [&](std::string_view option, std::string_view unset) {
-    if (const std::string_view value = text_or(unset); value != unset)
+  for (const char* option : {"FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD"}) {
+    if (const std::string_view value = text_or(""); !value.empty())
       add_words(words, {option, value});
-  };
-  read_option("FILTER", "");
-  read_option("LANGUAGE_FIELD", "__language");
-  read_option("SCORE_FIELD", type == "JSON" ? "__score" : "");
-  read_option("PAYLOAD_FIELD", "__payload");
+  }
   add_words(words, {"SCORE", real()});
   add_words(words, {"LANGUAGE", choice(kLanguages)});
   if (version_ >= index_encoding::kIndexAll) number();

@@ -19,6 +19,10 @@ class ArgumentReader {
 
   [[nodiscard]] size_t left() const { return arguments_.size() - next_; }
   [[nodiscard]] size_t position() const { return next_; }
+  // The argument after so many others, without taking it. Empty past the end.
+  [[nodiscard]] std::string_view peek(size_t skipped) const {
+    return skipped < left() ? arguments_[next_ + skipped] : std::string_view();
+  }
   // Takes the next argument if it is this word, in any case.
   bool accept(std::string_view word);
   // The same for any of the words, which have blanks between them. Empty: none.

@@ -16,6 +16,9 @@
 namespace kvorum::search {
 namespace {
 
+// In the order of FieldType.
+constexpr std::string_view kTypeNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
+
 class DefinitionParser {
  public:
   DefinitionParser(std::string_view index, Arguments arguments) : index_(index), in_(arguments) {}
@@ -35,6 +38,7 @@ class DefinitionParser {
   void read_language();
   void read_field();
   void read_type(Field& field);
+  bool accept_unless_field(std::string_view option);
   bool read_option_of_type(Field& field);
   void find_path(Field& field);
   void add(Field field);
@@ -128,6 +132,14 @@ void DefinitionParser::read_type(Field& field) {
   in_.fail(base::concat("Invalid field type for field `", name, "`"));
 }
 
+// For an option with a value. "weight NUMERIC" begins a field, which FT.ALTER may have appended.
+bool DefinitionParser::accept_unless_field(std::string_view option) {
+  const auto is_next = [this](std::string_view word) {
+    return base::equal_ignoring_case(in_.peek(1), word);
+  };
+  return !is_next("AS") && std::ranges::none_of(kTypeNames, is_next) && in_.accept(option);
+}
+
 // Returns false if the next argument is not an option of this field's type.
 bool DefinitionParser::read_option_of_type(Field& field) {
   const bool text = field.type == FieldType::kText, tag = field.type == FieldType::kTag;
@@ -139,13 +151,13 @@ bool DefinitionParser::read_option_of_type(Field& field) {
     field.with_suffix_trie = true;
   } else if (text && in_.accept("NOSTEM")) {
     field.no_stem = true;
-  } else if (text && in_.accept("WEIGHT")) {
+  } else if (text && accept_unless_field("WEIGHT")) {
     field.weight = in_.take_real("weight");
-  } else if (text && in_.accept("PHONETIC")) {
+  } else if (text && accept_unless_field("PHONETIC")) {
     in_.fail(not_supported("PHONETIC"));
   } else if (tag && in_.accept("CASESENSITIVE")) {
     field.case_sensitive = true;
-  } else if (tag && in_.accept("SEPARATOR")) {
+  } else if (tag && accept_unless_field("SEPARATOR")) {
     if (in_.left() == 0) in_.fail("SEPARATOR requires an argument");
     const std::string_view separator = in_.take("SEPARATOR");
     if (separator.size() != 1) {
@@ -196,10 +208,7 @@ void DefinitionParser::add(Field field) {
 
 }  // namespace
 
-std::string_view name_of(FieldType type) {
-  constexpr std::string_view kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
-  return kNames[static_cast<size_t>(type)];
-}
+std::string_view name_of(FieldType type) { return kTypeNames[static_cast<size_t>(type)]; }
 
 const Field* Definition::find(std::string_view name) const {
   const auto found = std::ranges::find(fields, name, &Field::name);

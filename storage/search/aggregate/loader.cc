@@ -19,11 +19,16 @@ bool has_type(const Load& load, FieldType type) {
   return load.field != nullptr && load.field->type == type;
 }
 
-// Redis takes such a field from the index, and not from the key.
-bool is_sortable(const Load& load) { return load.field != nullptr && load.field->sortable; }
+// Also a lone boolean of a path that can match several: it is the tag "true", and not the number 1.
+bool has_list_of_tags(const Load& load, std::string_view document, const json::Matches& matches) {
+  if (!has_type(load, FieldType::kTag)) return false;
+  const json::Kind kind = json::kind_of(matches.front().in(document));
+  return matches.size() > 1 || kind == json::Kind::kArray ||
+         (kind == json::Kind::kBoolean && !load.path.is_plain());
+}
 
 bool is_case_folded(const Load& load) {
-  return is_sortable(load) && !load.is_named && !load.field->sorts_as_written &&
+  return load.is_sortable && !load.is_named && !load.field->sorts_as_written &&
          (has_type(load, FieldType::kText) || has_type(load, FieldType::kTag));
 }
 
@@ -139,13 +144,13 @@ Value Loader::of_path(const Load& load, std::string_view document) {
   std::optional<FieldValues> values = values_of(load, document, matches);
   if (values.has_value() && !values->first_number.is_missing()) seen = values->first_number;
   Value shown = seen;
-  if (load.shows_all && !(is_single && is_sortable(load))) {
+  if (load.shows_all && !(is_single && load.is_sortable)) {
     shown = of_text(as_json_array(document, matches, budget_));
-  } else if (is_array && (load.is_named || !is_sortable(load))) {
+  } else if (is_array && (load.is_named || !load.is_sortable)) {
     shown = of_text(first);
   }
   if (!values.has_value()) return of_failed_field(load, std::move(shown));
-  if (is_single && !load.shows_all) return seen;
+  if (is_single && !load.shows_all && values->tags.is_missing()) return seen;
   // GROUPBY takes the first value alone, or the group's key would show one member's whole array.
   Value items = values->tags.is_missing() && !load.shows_all ? list_of(seen) : values->tags;
   return Value::of_forms({seen, std::move(shown), std::move(items)});
@@ -154,8 +159,8 @@ Value Loader::of_path(const Load& load, std::string_view document) {
 // Of an array it is the first element. But up to dialect 2 Redis mostly has the array's text, which
 // is kept unless it is of numbers.
 Value Loader::seen_of_path(const Load& load, std::string_view first) {
-  const bool opens_array = load.shows_all || has_type(load, FieldType::kNumeric) ||
-                           (is_sortable(load) && !load.is_named);
+  const bool opens_array =
+      load.shows_all || has_type(load, FieldType::kNumeric) || (load.is_sortable && !load.is_named);
   if (json::kind_of(first) != json::Kind::kArray || !opens_array) return of_json(first);
   json::Children elements(first);
   return elements.next() ? of_json(elements.value()) : Value();
@@ -165,9 +170,7 @@ std::optional<Loader::FieldValues> Loader::values_of(const Load& load, std::stri
                                                      const json::Matches& matches) {
   FieldValues values;
   if (load.field == nullptr) return values;
-  const bool collects =
-      load.is_read && load.field->type == FieldType::kTag &&
-      (matches.size() > 1 || json::kind_of(matches.front().in(document)) == json::Kind::kArray);
+  const bool collects = load.is_read && has_list_of_tags(load, document, matches);
   absl::flat_hash_set<std::string> known;
   ValueList tags;
   const auto add = [&](std::string_view text) {

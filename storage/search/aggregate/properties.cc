@@ -115,6 +115,7 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
                 .hash_field = field->identifier,
                 .path = field->path,
                 .field = field,
+                .is_sortable = field->sortable,
                 .is_named = is_named,
                 .is_read = wanted.is_read,
                 .shows_all = shows_all};
@@ -126,8 +127,16 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
   if (!wanted.source.starts_with('$')) return std::nullopt;
   absl::StatusOr<json::Path> path = parse_field_path(wanted.source);
   if (!path.ok()) return std::nullopt;
-  return Load{
-      .source = kPath, .slot = wanted.slot, .path = *std::move(path), .shows_all = shows_all};
+  const auto tags = std::ranges::find_if(definition_.fields, [&](const Field& field) {
+    return field.type == FieldType::kTag && field.identifier == wanted.source;
+  });
+  return Load{.source = kPath,
+              .slot = wanted.slot,
+              .path = *std::move(path),
+              .field = tags == definition_.fields.end() ? nullptr : &*tags,
+              .is_named = true,
+              .is_read = wanted.is_read,
+              .shows_all = shows_all};
 }
 
 }  // namespace kvorum::search::aggregate

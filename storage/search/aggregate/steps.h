@@ -30,7 +30,8 @@ struct Load {
   size_t distance = 0;  // its place in Match::distances
   std::string hash_field = {};
   json::Path path = {};
-  const Field* field = nullptr;  // if the index has one of that name
+  const Field* field = nullptr;  // if the index has one of that name, or tags at that path
+  bool is_sortable = false;      // Redis takes such a field from the index, and not from the key
   bool is_named = false;         // by LOAD
   bool is_read = false;          // by a step, and not only shown
   bool shows_all = false;        // all matches of the path, as from dialect 3 on

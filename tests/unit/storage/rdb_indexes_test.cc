@@ -73,7 +73,8 @@ constexpr std::string_view kSavedDocumentIndex =
 
 TEST(RdbIndexesTest, AnIndexBecomesArguments) {
   EXPECT_EQ(indexes_saved_in(saved_index_list(23, kSavedDocumentIndex)),
-            "i ON JSON PREFIX 2 a: b: SCORE_FIELD $.s SCORE 0.3 LANGUAGE german STOPWORDS 1 und "
+            "i ON JSON PREFIX 2 a: b: LANGUAGE_FIELD __language SCORE_FIELD $.s "
+            "SCORE 0.3 LANGUAGE german STOPWORDS 1 und "
             "SCHEMA $.t AS t TAG CASESENSITIVE $.x AS x TEXT WEIGHT 2.5 NOSTEM SORTABLE UNF, "
             "alias one, alias two, has synonyms");
 }

@@ -279,6 +279,15 @@ FT.DROPINDEX j -> +OK)");
   }
 }
 
+TEST_F(Aggregates, TagsThatAreBooleansOrLoadedByTheirPathAreCountedAlike) {
+  check(R"(FT.CREATE j ON JSON SCHEMA $.b[*] AS b TAG -> +OK
+JSON.SET d1 $ {"b":[false,true]} -> +OK
+JSON.SET d2 $ {"b":[true]} -> +OK
+FT.AGGREGATE j * GROUPBY 1 @b REDUCE COUNT 0 AS n -> *3 :2 *4 b false n 1 *4 b true n 2
+FT.AGGREGATE j * LOAD 3 $.b[*] AS c GROUPBY 1 @c REDUCE COUNT 0 AS n
+... -> *3 :2 *4 c false n 1 *4 c true n 2)");
+}
+
 TEST_F(Aggregates, ArraysOfNumbersCountByTheirFirstAndDialect3ShowsThemWhole) {
   check(
       R"(FT.CREATE j ON JSON SCHEMA $.n AS n NUMERIC $.p AS p NUMERIC SORTABLE $.w AS w TEXT -> +OK

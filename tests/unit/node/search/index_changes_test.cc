@@ -31,6 +31,14 @@ FT.ALTER j SCHEMA ADD n TAG -> -Unknown index name)");
   EXPECT_EQ(find("@t:{red} @n:[1 1]"), "k1");
 }
 
+TEST_F(IndexChanges, ANewFieldMayBeNamedLikeAnOptionWithAValue) {
+  check(R"(FT.ALTER i SCHEMA ADD separator TEXT WEIGHT 2 -> +OK
+FT.ALTER i SCHEMA ADD weight AS grams NUMERIC -> +OK
+HSET k9 separator comma weight 250 -> :2)");
+  restart();
+  EXPECT_EQ(find("@separator:comma @grams:[200 300]"), "k9");
+}
+
 TEST_F(IndexChanges, AnAliasStandsForItsIndex) {
   check(R"(FT.CREATE empty PREFIX 1 none SCHEMA t TAG -> +OK
 FT.ALIASADD a i -> +OK
