@@ -102,7 +102,8 @@ EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Referenc
   const std::string_view run = collection->only_run();
   const bool fields_expire = collection->fields_expire();
   const bool large = run.empty() || run.size() > kMaxInlineRows;
-  EntryPtr entry = large ? make_large(fields, std::move(collection)) : make(fields, run);
+  EntryPtr entry = large ? make_large(fields, std::move(collection))
+                         : make_inline_rows(fields, run, {collection->hash(), collection->size()});
   set_fields_expire(*entry, fields_expire);
   return entry;
 }
@@ -110,9 +111,12 @@ EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Referenc
 EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::string_view change,
                                    uint64_t hash_seed, const Collection::Dropped& dropped) {
   const std::string_view rows = old == nullptr ? std::string_view() : old->inline_value();
-  if (InlineRows few(fields.type, rows); few.change(change)) {
+  InlineRows few(fields.type, hash_seed, rows);
+  if (old != nullptr && old->has_kept_hash()) few.keep_hash(hash_inline_rows(*old, hash_seed));
+  if (few.change(change)) {
     if (few.rows().empty()) return nullptr;
-    EntryPtr entry = make(fields, few.rows());
+    const bool is_short = few.rows().size() <= Entry::kMaxRowBytesWithoutHash;
+    EntryPtr entry = make_inline_rows(fields, few.rows(), is_short ? RowsHash() : few.hash());
     const bool may_expire = few.wrote_expiry() || (old != nullptr && old->fields_expire());
     if (may_expire && fields.type == ValueType::kHash) {
       set_fields_expire(*entry, first_to_expire(few.rows()).expiry_ms != 0);
@@ -122,6 +126,16 @@ EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::
   auto collection = Collection::create(fields.type, hash_seed, rows, dropped, fields.raw);
   collection->change(change, nullptr);
   return collection->size() == 0 ? nullptr : make_collection(fields, std::move(collection));
+}
+
+EntryPtr EntryAccess::make_inline_rows(const Fields& fields, std::string_view rows, RowsHash hash) {
+  static_assert(kMaxInlineRows <= UINT16_MAX);
+  if (rows.size() <= Entry::kMaxRowBytesWithoutHash) return make(fields, rows);
+  const Entry::KeptHash kept{hash.hash, static_cast<uint16_t>(hash.rows)};
+  EntryPtr entry = allocate(fields, false, rows.size() + sizeof(kept));
+  std::memcpy(value_bytes(*entry), rows.data(), rows.size());
+  std::memcpy(value_bytes(*entry) + rows.size(), &kept, sizeof(kept));
+  return entry;
 }
 
 EntryPtr EntryAccess::make_large(const Fields& fields, LargeValue::Reference value) {
@@ -150,7 +164,7 @@ EntryPtr EntryAccess::make_sharing(const Entry& from, std::string_view key, Expi
                                    Stamp stamp, EntryPool* pool) {
   const Fields fields{key, from.type(), from.raw(), expiry_ms, stamp, pool};
   EntryPtr entry = from.is_large() ? make_large(fields, from.large()->share())
-                                   : make(fields, from.inline_value());
+                                   : make(fields, from.inline_bytes());
   set_fields_expire(*entry, from.fields_expire());
   return entry;
 }

@@ -41,7 +41,7 @@ class Entry {
   // changes.
   std::string_view string() const {
     if (is_large()) return static_cast<const LargeString*>(large())->view();
-    return inline_value();
+    return inline_bytes();
   }
   // Keeps string() valid and unchanged, whatever happens to the entry. REQUIRES: it is longer than
   // kMaxInlineValueBytes.
@@ -117,7 +117,7 @@ class Entry {
   friend class Inverse;
 
   // Layout: header, expiry if set, pointer to the LargeValue if large, key length if it does not
-  // fit the header, key, value if inline.
+  // fit the header, key, value if inline, KeptHash if the value has one.
   static constexpr size_t kHeaderBytes = 16;
   static constexpr size_t kPointerBytes = 8;  // of the LargeValue
   static constexpr uint8_t kTypeMask = 0x07;
@@ -129,6 +129,14 @@ class Entry {
   static constexpr uint8_t kLongKey = 0xff;  // in key_length_
   static constexpr int kLengthBits = 12;
   static constexpr uint32_t kLengthMask = (1u << kLengthBits) - 1;
+
+  // The RowsHash of an inline collection, so that a change hashes only the rows that come and go.
+  // Very short collections have none: it would add much to their memory, and save little time.
+  struct [[gnu::packed]] KeptHash {
+    uint64_t hash;
+    uint16_t rows;
+  };
+  static constexpr size_t kMaxRowBytesWithoutHash = 96;
 
   Entry() = default;
   ~Entry() = default;
@@ -149,8 +157,17 @@ class Entry {
     std::memcpy(&length, bytes() + key_length_offset(), sizeof(length));
     return length;
   }
-  std::string_view inline_value() const {
+  std::string_view inline_bytes() const {
     return {bytes() + key_offset() + key_size(), length_and_access_ & kLengthMask};
+  }
+  bool has_kept_hash() const {
+    return (length_and_access_ & kLengthMask) > kMaxRowBytesWithoutHash &&
+           type() != ValueType::kString && is_built_in(type());
+  }
+  std::string_view inline_value() const {
+    std::string_view value = inline_bytes();
+    if (has_kept_hash()) value.remove_suffix(sizeof(KeptHash));
+    return value;
   }
   LargeValue* large() const {
     LargeValue* large;

@@ -27,8 +27,8 @@ class EntryAccess {
     EntryPool* pool = nullptr;  // where the memory comes from; null: the allocator
   };
 
-  // A string, or the rows of an inline collection. A string is inline or large by its length alone,
-  // so equal contents have one representation.
+  // For a type without rows. Its value is inline or large by its length alone, so equal contents
+  // have one representation.
   static EntryPtr make(const Fields& fields, std::string_view value);
   // `encoded`: as snapshots have it. Null only as for CompoundMethods::create.
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
@@ -64,6 +64,13 @@ class EntryAccess {
   static LargeValue* large(const Entry& entry) { return entry.large(); }
   // REQUIRES: !is_large().
   static std::string_view inline_value(const Entry& entry) { return entry.inline_value(); }
+  // REQUIRES: it is a collection, and !is_large().
+  static RowsHash hash_inline_rows(const Entry& entry, uint64_t hash_seed) {
+    if (!entry.has_kept_hash()) return hash_rows(entry.type(), hash_seed, entry.inline_value());
+    Entry::KeptHash kept;
+    std::memcpy(&kept, entry.inline_value().end(), sizeof(kept));
+    return {kept.hash, kept.rows};
+  }
   // Releases the large value. Afterwards the entry may only be destroyed, or get one by
   // share_large().
   static void drop_large(Entry& entry);
@@ -81,7 +88,7 @@ class EntryAccess {
   static EntryTraits traits(const Entry& entry) {
     return {entry.stamp(), entry.expiry_ms(), entry.type(), entry.raw(), entry.key_size()};
   }
-  // What a table adds up. Counting the rows in an entry costs nothing while they are hashed.
+  // What a table adds up.
   struct Measures {
     uint64_t hash = 0;
     uint64_t size = 0;  // bytes of a string, elements of a collection
@@ -109,10 +116,12 @@ class EntryAccess {
       const uint64_t size = value.size();
       return {hash_large_entry(traits, entry.key(), value.hash(), size, hash_seed), size};
     }
-    const RowsHash rows = hash_rows(traits.type, hash_seed, entry.inline_value());
+    const RowsHash rows = hash_inline_rows(entry, hash_seed);
     return {hash_large_entry(traits, entry.key(), rows.hash, rows.rows, hash_seed), rows.rows};
   }
 
+  // `hash` is needed only if the rows are longer than Entry::kMaxRowBytesWithoutHash.
+  static EntryPtr make_inline_rows(const Fields& fields, std::string_view rows, RowsHash hash);
   static EntryPtr make_large(const Fields& fields, LargeValue::Reference value);
   static EntryPtr allocate(const Fields& fields, bool large, size_t inline_bytes);
   static char* value_bytes(Entry& entry) {

@@ -25,9 +25,7 @@ constexpr size_t kDifferenceEffectBytes = 8;  // besides key and value
 
 // REQUIRES: it is a collection, or large.
 RowsHash hash_of_value(const Entry& entry, uint64_t hash_seed) {
-  if (!EntryAccess::is_large(entry)) {
-    return hash_rows(entry.type(), hash_seed, EntryAccess::inline_value(entry));
-  }
+  if (!EntryAccess::is_large(entry)) return EntryAccess::hash_inline_rows(entry, hash_seed);
   return {EntryAccess::large(entry)->hash(), EntryAccess::large(entry)->size()};
 }
 

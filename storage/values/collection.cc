@@ -59,7 +59,7 @@ bool has_long_member(std::string_view rows) {
 }
 
 // Of a run of a list, as if it were one. Here and in hash_rows() the hash function is inlined: each
-// change of a collection in its entry hashes all rows.
+// change of a very short collection hashes all rows.
 [[gnu::flatten]] RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
   list_hash::Sum sum;
   for_each_row(rows, RowTail::kNothing,

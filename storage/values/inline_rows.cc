@@ -4,10 +4,12 @@
 #include <string>
 
 #include "base/check.h"
+#include "storage/values/list_hash.h"
 
 namespace kvorum::storage {
 
-InlineRows::InlineRows(ValueType type, std::string_view rows) : type_(type) {
+InlineRows::InlineRows(ValueType type, uint64_t seed, std::string_view rows)
+    : type_(type), seed_(seed) {
   CHECK(splice(0, 0, rows));
 }
 
@@ -80,8 +82,29 @@ void InlineRows::take_due(std::string_view change) {
   for (uint64_t left = count_due(rows(), due); left > 0; --left) take(first_to_expire(rows()).name);
 }
 
+RowsHash InlineRows::hash_after_splice(RowsHash all, size_t offset, size_t removed,
+                                       std::string_view added) const {
+  using list_hash::add;
+  using list_hash::shift;
+  using list_hash::subtract;
+  const RowsHash gone = hash_of(rows().substr(offset, removed)), come = hash_of(added);
+  const uint64_t count = all.rows - gone.rows + come.rows;
+  if (type_ != ValueType::kList) return {all.hash - gone.hash + come.hash, count};
+  // At either end of the list, the rows that stay need not be read.
+  const bool is_at_end = offset + removed == size_;
+  const RowsHash front =
+      is_at_end ? RowsHash{.rows = all.rows - gone.rows} : hash_of(rows().substr(0, offset));
+  const auto rank = static_cast<int64_t>(front.rows);
+  const uint64_t others = subtract(all.hash, shift(gone.hash, rank));
+  const uint64_t behind = is_at_end ? 0 : subtract(others, front.hash);
+  const uint64_t moved =
+      shift(behind, static_cast<int64_t>(come.rows) - static_cast<int64_t>(gone.rows));
+  return {add(add(subtract(others, behind), shift(come.hash, rank)), moved), count};
+}
+
 bool InlineRows::splice(size_t offset, size_t removed, std::string_view added) {
   if (size_ - removed + added.size() > bytes_.size()) return false;
+  if (hash_.has_value()) hash_ = hash_after_splice(*hash_, offset, removed, added);
   char* const at = bytes_.data() + offset;
   std::memmove(at + added.size(), at + removed, size_ - offset - removed);
   added.copy(at, added.size());

@@ -93,11 +93,14 @@ TEST_P(CollectionTest, InlineRowsChangeAsATreeDoes) {
       const auto tree = Collection::create(type, kHashSeed, rows);
       const std::string change =
           random_change(type, tree->size(), [this](uint64_t n) { return random_.below(n); });
-      InlineRows few(type, rows);
+      InlineRows few(type, kHashSeed, rows);
+      if (i % 4 != 0) few.keep_hash(few.hash());
       if (!few.change(change)) continue;
       tree->change(change, nullptr);
       rows = few.rows();
       ASSERT_EQ(rows, contents_of(*tree));
+      ASSERT_EQ(few.hash().hash, tree->hash());
+      ASSERT_EQ(few.hash().rows, tree->size());
       ++compared;
     }
     EXPECT_GT(compared, 50);
