@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/log/segment.h"
@@ -13,6 +14,7 @@ namespace kvorum::storage {
 namespace {
 
 constexpr uint64_t kWriteBackBytes = uint64_t{1} << 20;
+constexpr std::array<char, kMaxSectorBytes> kZeros{};
 
 // A failure after which the process ends, even if its reason was a full disk.
 absl::Status fatal(const absl::Status& status) {
@@ -26,7 +28,8 @@ WalWriter::WalWriter(FileSystem& files, Options options)
     : files_(files),
       options_(std::move(options)),
       mark_(files, options_.directory, options_.identity.instance, options_.kernel_boot) {
-  CHECK(std::has_single_bit(options_.sector_bytes) && options_.sector_bytes >= kFrameUnitBytes);
+  CHECK(std::has_single_bit(options_.sector_bytes) && options_.sector_bytes >= kFrameUnitBytes &&
+        options_.sector_bytes <= kMaxSectorBytes);
 }
 
 // Some file systems, such as NFS, say only at a sync that they are full. Before the first segment
@@ -271,12 +274,24 @@ std::string_view WalWriter::padding(uint64_t at, Position last, Lsn commit) {
   return {padding_.data(), size};
 }
 
+// Before the kernel changes a part of a spare's page that it has not cached, it reads that page
+// from the disk. So the first write to each sector fills it.
+uint64_t WalWriter::zeros_after(uint64_t written) const {
+  const uint64_t sector = options_.sector_bytes;
+  const uint64_t end = end_ + written, in_sector = end % sector;
+  const bool is_first = in_sector != 0 && in_sector <= written;
+  return is_first && end - in_sector + sector <= file_bytes_ ? sector - in_sector : 0;
+}
+
 absl::Status WalWriter::write(std::span<const std::string_view> frames) {
   CHECK(takes_frames()) << "a segment has begun, and its last sector holds nothing synced";
   uint64_t size = 0;
   for (const std::string_view frame : frames) size += frame.size();
   CHECK(size % kFrameUnitBytes == 0);
-  absl::Status status = file_->write_at(end_, frames);
+  absl::InlinedVector<std::string_view, 8> pieces(frames.begin(), frames.end());
+  if (const uint64_t zeros = zeros_after(size); zeros != 0)
+    pieces.emplace_back(kZeros.data(), zeros);
+  absl::Status status = file_->write_at(end_, pieces);
   if (status.ok()) {
     end_ += size;
     return grow_ahead(size);
@@ -308,7 +323,6 @@ absl::Status WalWriter::take_back(uint64_t size) {
 }
 
 absl::Status WalWriter::write_zeros(uint64_t begin, uint64_t end) {
-  static constexpr std::array<char, 64 * 1024> kZeros{};
   std::vector<std::string_view> pieces;
   for (uint64_t left = end - begin; left > 0; left -= pieces.back().size()) {
     pieces.emplace_back(kZeros.data(), std::min<uint64_t>(left, kZeros.size()));

@@ -186,14 +186,13 @@ uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
   return free_bytes_ - std::min(free_bytes_, forbidden_bytes_);
 }
 
-// With `fsync always` a new file is written twice, first with zeros. So a disk with much room keeps
-// as many retired segments as the log will fill again before the next snapshot.
+// A new file needs fresh pages, and with `fsync always` is first filled with zeros. So a disk with
+// much room keeps as many retired segments as the log will fill again before the next snapshot.
 void RoomKeeper::limit_spares(const storage::WalStats& stats, uint64_t segment_bytes) {
   constexpr uint64_t kPartOfRoom = 16, kMostExtraSpares = 64;
   storage::Wal& wal = task_.log.wal();
-  const bool writes_zeros = task_.options.fsync == storage::FsyncPolicy::kAlways;
-  const uint64_t bytes = std::min(writes_zeros ? task_.options.snapshot_wal_size : 0,
-                                  (plan_.log_left + stats.spare_bytes) / kPartOfRoom);
+  const uint64_t bytes =
+      std::min(task_.options.snapshot_wal_size, (plan_.log_left + stats.spare_bytes) / kPartOfRoom);
   // A disk that has made the segments shorter has no room to spare.
   const bool has_room = segment_bytes == task_.options.segment_size;
   wal.set_extra_spares(has_room ? std::min(bytes / segment_bytes, kMostExtraSpares) : 0);

@@ -61,6 +61,23 @@ class WalSectorTest : public ::testing::Test {
   int rewrites_ = 0;
 };
 
+// Otherwise the kernel would read the rest of it from the disk, unless it has that in its cache.
+TEST_F(WalSectorTest, TheFirstWriteToASectorOfASpareFillsIt) {
+  start();
+  disk_.set_contents("data/" + spare_file_name(9), std::string(4 * kSector, 'x'));
+  start(kSector, FsyncPolicy::kNever);
+  for (const uint64_t sector : {1, 2}) {
+    write(1);
+    const uint64_t rest = kSector - kFrameUnitBytes;
+    EXPECT_EQ(disk_.contents(path(2)).substr((sector + 1) * kSector - rest, rest + 1),
+              std::string(rest, '\0') + 'x');
+    write(static_cast<int>(rest / kFrameUnitBytes));
+  }
+  ASSERT_TRUE(log_->clean_stop().ok());
+  start();
+  EXPECT_EQ(recovered().payloads.size(), 2 * kSector / kFrameUnitBytes);
+}
+
 TEST_F(WalSectorTest, APowerCutDuringAWriteLosesNoEarlierOne) {
   for (const uint64_t padded_to : {uint64_t{512}, kSector}) {
     int losses = 0;
