@@ -51,13 +51,15 @@ int64_t set_hash_fields(CommandContext& context, std::string_view key, const Ent
   const Elements fields = elements_of(context, entry, ValueType::kHash);
   CollectionEdit edit(context, key, entry, ValueType::kHash);
   absl::flat_hash_set<std::string_view> seen;
-  if (pairs.size() > 2) seen.reserve(pairs.size() / 2);
   int64_t added = 0;
   base::LongLoop loop;
   for (size_t i = 0; i < pairs.size(); i += 2) {
     loop.step();
-    const bool is_new =
-        fields.find(pairs[i]).at_end() && (pairs.size() == 2 || seen.insert(pairs[i]).second);
+    bool is_new = fields.find(pairs[i]).at_end();
+    if (is_new && pairs.size() > 2) {
+      if (seen.empty()) seen.reserve((pairs.size() - i) / 2);
+      is_new = seen.insert(pairs[i]).second;
+    }
     edit.put({.name = pairs[i], .value = pairs[i + 1]}, is_new);
     if (is_new) ++added;
   }

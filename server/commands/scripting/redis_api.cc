@@ -20,7 +20,13 @@ namespace kvorum::server {
 
 namespace {
 
-using ScriptArguments = absl::InlinedVector<std::string_view, 16>;
+using NumberText = std::array<char, resp::kRealBytes>;
+
+// Views of Lua's strings, and of `numbers`.
+struct ScriptArguments {
+  absl::InlinedVector<std::string_view, 16> words;
+  absl::InlinedVector<NumberText, 16> numbers;
+};
 
 ScriptMachine& machine_of(lua_State* state) {
   return *static_cast<ScriptMachine*>(lua_touserdata(state, lua_upvalueindex(1)));
@@ -35,37 +41,33 @@ ScriptRun& script_run_of(lua_State* state) {
 
 // Lua's own conversion would keep only 14 digits. A replayed script gets 17, as it comes from a
 // Redis before 7.0: later ones pass on only its effects.
-void replace_number_by_text(lua_State* state, int index) {
+std::string_view text_of_number(lua_State* state, int index, NumberText& buffer) {
   const double number = lua_tonumber(state, index);
-  std::array<char, resp::kRealBytes> buffer;
-  if (number != 0 && std::abs(number) < 0x1p53 && number == std::trunc(number)) {  // much faster
-    char* end = std::to_chars(buffer.begin(), buffer.end(), static_cast<int64_t>(number)).ptr;
-    lua::push_string(state, {buffer.data(), end});
-  } else if (std::isnan(number)) {
-    lua_pushliteral(state, "nan");  // never "-nan"
-  } else if (Node& node = script_run_of(state).context().node;
-             !node.clock().replays() && script_numbers(node.tasks()) == kShortestNumbers) {
-    lua::push_string(state, resp::print_real(number == 0 ? 0 : number, buffer));  // never "-0"
-  } else {
-    char* end =
-        std::to_chars(buffer.begin(), buffer.end(), number, std::chars_format::general, 17).ptr;
-    lua::push_string(state, {buffer.data(), end});
-  }
-  lua_replace(state, index);
+  if (number != 0 && std::abs(number) < 0x1p53 && number == std::trunc(number))  // much faster
+    return {buffer.data(),
+            std::to_chars(buffer.begin(), buffer.end(), static_cast<int64_t>(number)).ptr};
+  if (std::isnan(number)) return "nan";  // never "-nan"
+  Node& node = script_run_of(state).context().node;
+  if (!node.clock().replays() && script_numbers(node.tasks()) == kShortestNumbers)
+    return resp::print_real(number == 0 ? 0 : number, buffer);  // never "-0"
+  return {buffer.data(),
+          std::to_chars(buffer.begin(), buffer.end(), number, std::chars_format::general, 17).ptr};
 }
 
-// Fills `arguments` with views of Lua's strings. Returns the error, or empty.
+// Returns the error, or empty.
 std::string_view read_script_arguments(lua_State* state, ScriptArguments& arguments) {
   const int count = lua_gettop(state);
   if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
   for (int i = 1; i <= count; ++i) {
     const int type = lua_type(state, i);
-    if (type == LUA_TNUMBER) {
-      replace_number_by_text(state, i);
-    } else if (type != LUA_TSTRING) {
+    if (type == LUA_TSTRING) {
+      arguments.words.push_back(text_at(state, i));
+    } else if (type == LUA_TNUMBER) {
+      arguments.numbers.reserve(static_cast<size_t>(count));  // so that no text moves
+      arguments.words.push_back(text_of_number(state, i, arguments.numbers.emplace_back()));
+    } else {
       return "ERR Lua redis lib command arguments must be strings or integers";
     }
-    arguments.push_back(text_at(state, i));
   }
   return {};
 }
@@ -81,13 +83,13 @@ bool call_from_script(lua_State* state) {
   }
   const TurnClock& clock = run.context().node.clock();
   const int64_t begin_us = clock.monotonic_us();
-  std::string_view reply = run.call({arguments.data(), arguments.size()});
+  std::string_view reply = run.call(arguments.words);
   if (run.stopped()) lua::Interpreter::stop(state);
   const bool failed = reply.starts_with('-');
   lua_settop(state, 0);  // the arguments may fill all 8,000 slots that a C function has
   push_reply(state, reply);
   const int64_t work = (1 + clock.monotonic_us() - begin_us) * kInstructionsPerMicrosecond;
-  lua::Interpreter::count_work(state, static_cast<size_t>(work) + 20 * arguments.size());
+  lua::Interpreter::count_work(state, static_cast<size_t>(work) + 20 * arguments.words.size());
   return !failed;
 }
 
@@ -103,7 +105,7 @@ int redis_acl_check_cmd(lua_State* state) {
   const std::string_view error = read_script_arguments(state, arguments);
   if (!error.empty()) return raise_error_table(state, error);
   const ScriptRun& run = script_run_of(state);
-  const resp::Arguments words(arguments.data(), arguments.size());
+  const resp::Arguments words = arguments.words;
   const Command* command = run.find(words);
   if (command == nullptr) {
     return raise_error_table(state, "ERR Invalid command passed to redis.acl_check_cmd()");

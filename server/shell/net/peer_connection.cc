@@ -326,6 +326,7 @@ bool PeerConnections::tell(Slot id) {
 }
 
 void PeerConnections::end_turn() {
+  if (peers_.empty()) return;
   std::vector<Slot> ids;
   bool told = true;
   for (int round = 0; told && round < kRoundsPerTurn; ++round) {
