@@ -8,10 +8,11 @@ import statistics
 from typing import Any, Callable, Mapping, Optional, Sequence
 
 from load import Spread
-from report import Row
+from report import Row, number
 
 Target = dict[str, Any]  # what kvorum_load reports of one server
 GENERATOR_LIMIT = 0.95  # the share of its time above which it cannot send faster
+PROCESSOR_TIME = ", processor time"  # how the label of such a row ends
 
 
 def compare(section: str, label: str, unit: str, turns: Mapping[str, Sequence[float]],
@@ -45,6 +46,11 @@ def of_slices(targets: Sequence[Target], figure: Callable[[Any], float]) -> dict
     return of_rounds({target["name"]: target["slices"] for target in targets}, figure)
 
 
+def microseconds(name: str) -> Callable[[Target], float]:
+    """For each request of a slice, of a time that kvorum_load reports in nanoseconds."""
+    return lambda one: float(one[name] / one["requests"] / 1000)
+
+
 def rate_row(section: str, label: str, targets: Sequence[Target], **more: Any) -> Row:
     row = compare(section, label, "/s", of_slices(targets, lambda one: one["rate"]),
                   higher_is_better=True, **more)
@@ -52,6 +58,30 @@ def rate_row(section: str, label: str, targets: Sequence[Target], **more: Any) -
            if target is targets[0] or target["name"] == row.peer):
         row.add_note("the load generator was the limit")
     return row
+
+
+def processor_row(row: Row, times: Mapping[str, Sequence[float]], **more: Any) -> Row:
+    """Our processor time beside that of the peer which `row` quotes. `times` are turns in µs."""
+    pair = {name: times[name] for name in (next(iter(times)), row.peer) if name}
+    return compare(row.section, row.label + PROCESSOR_TIME, "µs", pair, **more)
+
+
+def add_processor_time(row: Row, times: Mapping[str, Sequence[float]], each: str) -> None:
+    time = processor_row(row, times)
+    row.processor_us = {"ours": time.ours}
+    note = f"processor time for a {each}: {number(time.ours)} µs"
+    if time.theirs and time.ratio:
+        row.processor_us |= {"theirs": time.theirs, "ratio": time.ratio.median}
+        note += f" beside {number(time.theirs)} µs, {time.ratio.median:.2f}×"
+    row.add_note(note)
+
+
+def add_canned_rate(row: Row, targets: Sequence[Target], canned: Target) -> None:
+    peer = next(target for target in targets if target["name"] == row.peer)
+    limit = rate_row(row.section, row.label, [canned, peer])
+    if limit.ratio:
+        row.canned = {"rate": limit.ours, "ratio": limit.ratio.median}
+        row.add_note(f"{canned['name']}: {number(limit.ours)} /s, {limit.ratio.median:.2f}×")
 
 
 def latency_row(section: str, label: str, targets: Sequence[Target], percentile: str,

@@ -3,10 +3,10 @@
 import contextlib
 import subprocess
 from pathlib import Path
-from typing import Iterator
+from typing import Iterator, NamedTuple
 
 from cloud_cluster import TMPFS, with_rented_disk
-from comparison import compare
+from comparison import add_processor_time, compare, of_rounds
 from report import Goal, Row
 from sections import Bench, rotated
 from servers import Server, Workspace
@@ -19,24 +19,41 @@ PAYLOAD_BYTES = (200, 3000)
 SYNC_MS = 2
 
 
-def job_rates(bench: Bench, servers: list[Server], name: str,
-              *payload_bytes: int) -> dict[str, list[float]]:
-    rates: dict[str, list[float]] = {each: [] for each in bench.names}
+class Run(NamedTuple):
+    rate: float
+    processor_us: float  # the server's for each job, with what the application's start costs it
+
+
+def job_runs(bench: Bench, servers: list[Server], name: str,
+             *payload_bytes: int) -> dict[str, list[Run]]:
+    runs: dict[str, list[Run]] = {each: [] for each in bench.names}
     for turn in range(bench.scale.sweep_slices // 2):
         for server in rotated(servers, turn):
             numbers = (server.port, bench.scale.sweep_jobs, *payload_bytes)
+            before_s = server.cpu_s()
             output = subprocess.check_output([*APPLICATIONS[name], *map(str, numbers)],
                                              cwd=PROGRAMS, timeout=120)
-            rates[server.name].append(float(output))
-    return rates
+            used_us = (server.cpu_s() - before_s) * 1e6
+            runs[server.name].append(Run(float(output), used_us / bench.scale.sweep_jobs))
+    return runs
+
+
+def job_row(section: str, label: str, runs: dict[str, list[Run]], goal: float) -> Row:
+    row = compare(section, label, "/s", of_rounds(runs, lambda run: run.rate),
+                  higher_is_better=True, goal=Goal("ratio", at_least=goal))
+    add_processor_time(row, processor_times(runs), "job")
+    return row
+
+
+def processor_times(runs: dict[str, list[Run]]) -> dict[str, list[float]]:
+    return of_rounds(runs, lambda run: run.processor_us)
 
 
 def job_rows(bench: Bench, servers: list[Server], section: str, goal: float) -> Iterator[Row]:
     for name in APPLICATIONS:
         for size in PAYLOAD_BYTES:
-            yield compare(section, f"{name}, {size:,} bytes", "/s",
-                          job_rates(bench, servers, name, size), higher_is_better=True,
-                          goal=Goal("ratio", at_least=goal))
+            yield job_row(section, f"{name}, {size:,} bytes", job_runs(bench, servers, name, size),
+                          goal)
 
 
 def jobs(bench: Bench) -> list[Row]:

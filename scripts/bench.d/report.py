@@ -36,6 +36,9 @@ class Row:
     peers: dict[str, float] = field(default_factory=dict)
     left_out: dict[str, str] = field(default_factory=dict)  # peers that cannot take part, and why
     headline: str = ""  # what the main table and its plot call the row; empty: it is not there
+    # In the sweep. Each ratio is to `peer`.
+    canned: dict[str, float] = field(default_factory=dict)  # rate, ratio
+    processor_us: dict[str, float] = field(default_factory=dict)  # ours, theirs, ratio
 
     def add_note(self, note):
         self.note = "; ".join(filter(None, (self.note, note)))

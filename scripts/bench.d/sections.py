@@ -6,6 +6,7 @@ import shutil
 import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Iterator
 
 from clusters import Cluster
 from comparison import compare_once, latency_row, rate_row
@@ -96,6 +97,15 @@ class Bench:
                 server.start(durability)
             yield servers
 
+    @contextlib.contextmanager
+    def canned(self) -> Iterator[list[Server]]:
+        """The running server of canned replies, or no server if it is not built."""
+        built = (self.build_dir / CannedServer.PROGRAM).exists()
+        with cleaned_up([CannedServer(self.workspace, self.build_dir)] if built else []) as servers:
+            for server in servers:
+                server.start("none")
+            yield servers
+
     def load(self, servers, **options):
         return Load(self.workspace, self.build_dir / "kvorum_load", servers, **options)
 
@@ -155,12 +165,8 @@ def throughput(bench, servers, section, workload, pipeline, goal_ratio, keys=Non
 def get(bench):
     """The server of canned replies takes its turns too, and gets rows of its own."""
     rows = []
-    built = (bench.build_dir / CannedServer.PROGRAM).exists()
-    with bench.running("none") as servers, \
-            cleaned_up([CannedServer(bench.workspace, bench.build_dir)] if built else []) as canned:
+    with bench.running("none") as servers, bench.canned() as canned:
         bench.fill(servers, bench.scale.keys)
-        for server in canned:
-            server.start("none")
         for pipeline, goal in ((1, 1.1), (16, 1.5), (64, 2.0))[:2 if bench.main_only else 3]:
             label = f"GET c={CONNECTIONS} P={pipeline}"
             targets = sliced(bench, servers + canned, "get", pipeline)

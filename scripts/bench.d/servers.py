@@ -1,5 +1,6 @@
 """The servers under test: their command lines, processes, memory and a minimal client."""
 
+import contextlib
 import copy
 import ctypes
 import itertools
@@ -255,9 +256,16 @@ class Server:
     def client(self):
         return Client(self.port)
 
-    def cpu_s(self):
-        fields = Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    def knows(self, command: str) -> bool:
+        with contextlib.closing(self.client()) as client:
+            return bool(client.command("COMMAND", "INFO", command)[0])
+
+    def cpu_s(self) -> float:
+        """The processor time of all its threads, from a clock that counts nanoseconds."""
+        clock = ctypes.c_int()
+        if ctypes.CDLL(None).clock_getcpuclockid(self.pid, ctypes.byref(clock)) != 0:
+            raise BenchError(f"{self.name} has ended: {self._log_end()}")
+        return time.clock_gettime(clock.value)
 
     def rss_bytes(self):
         return smaps_bytes(self.pid, ("Rss",))

@@ -4,8 +4,9 @@ Commands are written as for `kvorum_load --command`. A write leaves its collecti
 so that a faster server does not give itself more work."""
 
 import hashlib
-from dataclasses import dataclass, replace
-from typing import Iterator
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any, Iterator
 
 from type_sections import ADD
 
@@ -19,6 +20,10 @@ class Workload:
     pipeline: int = 1
     subscribers: int = 0
     rate: int = 0  # requests per second; the row then compares the 99.9th percentile of latency
+    # Goals under everysec, as ratios to the best peer.
+    aim: float | None = None  # the least rate; without one, the goal is not to be behind
+    processor_aim: float | None = None  # the most processor time, which gets a row of its own
+    new_numbers: bool = False  # it draws numbers that no load has had, not those of its data set
 
 
 @dataclass(frozen=True)
@@ -28,6 +33,7 @@ class DataSet:
     fill: list[str]  # each runs once with every number
     workloads: list[Workload]
     value_bytes: int = 64
+    setup: list[str] = field(default_factory=list)  # each runs once, before `fill`
 
 
 SCRIPTS = {
@@ -43,27 +49,35 @@ SCRIPTS = {
     "text": "local t = {} for name, value in string.rep('size=12&colour=red&', 50)"
             ":gmatch('(%a+)=(%w+)') do t[#t + 1] = string.format('%s:%s', name:upper(), value) end "
             "return (table.concat(t, ' '):gsub('%d+', '#'))",
+    **{path.stem.replace("_", " "): path.read_text()
+       for path in sorted(Path(__file__).with_name("lua").glob("*.lua"))},
 }
+JOB_PROCESSOR_AIMS = {"Sidekiq": 1.0}
+
+
+def steps_of(command: str) -> list[str]:
+    return command.split(" ; ")
 
 
 def name_of(command: str) -> str:
-    return "+".join(dict.fromkeys(step.split()[0] for step in command.split(" ; ")))
+    return "+".join(dict.fromkeys(step.split()[0] for step in steps_of(command)))
 
 
-def read(command: str, name: str = "", **shape: int) -> Workload:
-    return Workload(name or name_of(command), command, False, **shape)
+def read(command: str, name: str = "", **more: Any) -> Workload:
+    return Workload(name or name_of(command), command, False, **more)
 
 
-def write(command: str, name: str = "", **shape: int) -> Workload:
-    return Workload(name or name_of(command), command, True, **shape)
+def write(command: str, name: str = "", **more: Any) -> Workload:
+    return Workload(name or name_of(command), command, True, **more)
 
 
 def pipelined(*workloads: Workload) -> list[Workload]:
     return [replace(each, pipeline=16) for each in workloads]
 
 
-def script(name: str, key: str) -> tuple[str, str]:
-    return f"EVALSHA {hashlib.sha1(SCRIPTS[name].encode()).hexdigest()} 1 {key}", name
+def script(name: str, key: str, *arguments: object) -> tuple[str, str]:
+    digest = hashlib.sha1(SCRIPTS[name].encode()).hexdigest()
+    return " ".join(map(str, ("EVALSHA", digest, 1, key, *arguments))), name
 
 
 GET, SET = "GET key:{0}", "SET key:{0} {value}"
@@ -84,9 +98,13 @@ FURTHER: dict[str, list[Workload]] = {
     "hash": [read("HSCAN c 0 COUNT 100"), read("HRANDFIELD c 10")],
     "list": [read("LPOS c field:{0}"), read("SORT_RO c ALPHA LIMIT 0 10", clients=4)],
     "set": [read("SDIFF c other", clients=4), read("SINTERCARD 2 c other", clients=4)],
-    "sorted set": [read("ZRANK c field:{0}"), read("ZINTER 2 c other", clients=4)],
+    "sorted set": [read("ZRANK c field:{0}"), read("ZINTER 2 c other", clients=4),
+                   write("ZADD c {1000} field:{0} ; ZADD c {0} field:{0}", pipeline=16, aim=1.8)],
     "stream": [],
 }
+# Of the pipelined write in COLLECTIONS, by type and size.
+AIMS = {("hash", 10): 1.5, ("list", 10): 1.5,
+        ("stream", 10): 1.8, ("stream", 2000): 1.8, ("stream", 200_000): 1.8}
 
 
 def collections() -> Iterator[DataSet]:
@@ -95,13 +113,35 @@ def collections() -> Iterator[DataSet]:
             fill = [ADD[kind]]
             if kind.endswith("set"):  # half of the other one's members are the same
                 fill.append(ADD[kind].replace(" c ", " other ").replace("{0}", f"{{{size // 2}}}"))
-            loads = pipelined(*on_few) + [replace(each, clients=clients) for each in on_all]
+            loads = [replace(each, aim=AIMS.get((kind, size)) if each.writes else None)
+                     for each in pipelined(*on_few)]
+            loads += [replace(each, clients=clients) for each in on_all]
             if size == 2000:
                 # On two connections, a removal could overtake the addition that it undoes.
-                loads += [replace(each, pipeline=len(each.command.split(" ; "))) for each in on_few]
+                loads += [replace(each, pipeline=len(steps_of(each.command))) for each in on_few]
                 loads += FURTHER[kind]
             yield DataSet(f"{kind} of {size:,}", size, fill, [
                 replace(each, command=each.command.replace("SIZE", str(size))) for each in loads])
+
+
+def small_collections() -> Iterator[DataSet]:
+    """Many keys, as for sessions or each user's latest events. Every write changes its key."""
+    fields = " ".join(f"field{i} value:{{{i}}}" for i in range(10))
+    yield DataSet("many hashes of 10", 10_000, [f"HSET h:{{0}} {fields}"], pipelined(
+        write("HSET h:{0} field3 other:{0} ; HSET h:{0} field3 value:{3}", aim=1.5)))
+    items = " ".join(f"item:{{{i}}}" for i in range(10))
+    yield DataSet("many lists of 10", 10_000, [f"RPUSH l:{{0}} {items}"], pipelined(
+        write("LPUSH l:{0} item:{0} ; LTRIM l:{0} 0 9", aim=1.5)))
+
+
+def long_elements() -> Iterator[DataSet]:
+    hset = "HSET h:{0} field {value}"
+    yield DataSet("2 kB", 10_000, [hset], [
+        write(f"HSET h:{{0}} field {'v' * 2000} ; {hset}", aim=1.0)], 2000)
+    xadd = "XADD s MAXLEN ~ 1000 * job {value}"
+    yield DataSet("queue of 1 kB", 1000, [xadd], [
+        write(xadd, clients=4, processor_aim=1.0),
+        write("BRPOP c 0 ; LPUSH c {value}", "LPUSH+BRPOP", clients=4, processor_aim=1.0)], 1000)
 
 
 def sets_of_other_members() -> Iterator[DataSet]:
@@ -133,7 +173,8 @@ def mixed_lengths() -> Iterator[DataSet]:
 def strings() -> Iterator[DataSet]:
     yield DataSet("64 B", 100_000, [SET], [
         *(each for clients in (1, 2, 4, 8, 50, 1000)
-          for each in (read(GET, clients=clients), write(SET, clients=clients))),
+          for each in (read(GET, clients=clients),
+                       write(SET, clients=clients, aim=1.0 if clients == 4 else None))),
         *pipelined(read(GET), write(SET), write("INCR n:{0}"), write("EXPIRE key:{0} 1000"),
                    write(SET + " EX 1000", "SET EX"), write("HSET user:{0} seen {0} visits 1"),
                    write("SET lock:{0} owner NX PX 30000 ; DEL lock:{0}")),
@@ -144,10 +185,12 @@ def strings() -> Iterator[DataSet]:
         write("MULTI ; INCR n:{0} ; EXPIRE n:{0} 1000 ; EXEC", "transaction", pipeline=4)])
     yield DataSet("1 kB", 10_000, [SET], [
         write(" ; ".join([GET] * 4 + [SET]), "4 GET+SET at 20,000/s", rate=20_000)], 1000)
+    aims = {("4 kB", 50): 1.0, ("100 kB", 1): 1.0}  # of SET, by the number of clients
     for name, size, most in (("4 kB", 4000, 50), ("100 kB", 100_000, 50), ("1 MB", 10**6, 4)):
         yield DataSet(name, 20_000_000 // size, [SET], [
             each for clients in (1, most)
-            for each in (read(GET, clients=clients), write(SET, clients=clients))], size)
+            for each in (read(GET, clients=clients),
+                         write(SET, clients=clients, aim=aims.get((name, clients))))], size)
 
 
 def other_families() -> Iterator[DataSet]:
@@ -163,7 +206,11 @@ def other_families() -> Iterator[DataSet]:
         write(*script("rate limiter", "n:{0}")), read(*script("JSON", "key:{0}")),
         read(*script("100 calls", "key:{0}")), read(*script("sort 2,000", "key:{0}"), clients=4),
         *(read(*script(name, "key:{0}"), clients=4)
-          for name in ("loop of 10,000", "sort 500 records", "text"))])
+          for name in ("loop of 10,000", "sort 500 records")),
+        *(read(*script(name, "key:{0}"), clients=4, aim=1.5) for name in ("text", "patterns")),
+        write(*script("token bucket", "bucket:{0}", 10, 100), aim=2.0),
+        write(*script("sliding window", "window:{0}", 1000, 100), aim=2.0),
+        write(*script("job queue", "queue", "{value}"), aim=2.0)])
     yield DataSet("queue", 1, ["XGROUP CREATE s group $ MKSTREAM"], [
         write(" ; ".join(["BLPOP c 0"] * 20 + ["RPUSH c {value}"] * 20)),
         write("XADD s MAXLEN ~ 1000 * job {value} ; "
@@ -178,5 +225,5 @@ def other_families() -> Iterator[DataSet]:
             for count in (1, clients)], value_bytes=1000 * size)
 
 
-DATA_SETS = [*strings(), *collections(), *sets_of_other_members(), *mixed_lengths(),
-             *other_families()]
+DATA_SETS = [*strings(), *collections(), *small_collections(), *long_elements(),
+             *sets_of_other_members(), *mixed_lengths(), *other_families()]

@@ -4,11 +4,11 @@ rate on a machine with cores to spare, and can be measured on one without."""
 import contextlib
 import os
 from pathlib import Path
-from typing import Callable, Iterator
+from typing import Iterator
 
 import peers
 import tls
-from comparison import Target, compare, of_slices, rate_row
+from comparison import Target, compare, microseconds, of_slices, rate_row
 from report import Goal, Row
 from sections import Bench, cleaned_up, sliced
 from servers import BenchError, ReplyError, Server
@@ -79,10 +79,6 @@ def measured(bench: Bench, ours: list[Server], others: list[Server]) -> list[Tar
             raise BenchError(f"the threads of {peer.name} read only "
                              f"{target['threaded_reads']:.0%} of the requests")
     return targets
-
-
-def microseconds(name: str) -> Callable[[Target], float]:
-    return lambda one: float(one[name] / one["requests"] / 1000)
 
 
 def rows_of(bench: Bench, load: str, targets: list[Target], left_out: dict[str, str]) -> list[Row]:

@@ -1,6 +1,5 @@
 """Sections about SET: without syncs, with a sync each second, on three nodes, via a follower."""
 
-import contextlib
 import time
 from typing import Any, Sequence
 
@@ -63,17 +62,12 @@ def pause(bench: Bench) -> list[Row]:
     return rows
 
 
-def knows_waitaof(server: Server) -> bool:
-    with contextlib.closing(server.client()) as client:
-        return bool(client.command("COMMAND", "INFO", "WAITAOF")[0])
-
-
 def with_waitaof(clusters: Sequence[Cluster]) -> tuple[list[Server], list[str]]:
     """The leaders, to be loaded with WAITAOF if they need it; and the names of those without."""
     waiting, lacking = [], []
     for cluster in clusters:
         leader = cluster.wait_until_complete()
-        if leader.wait_replicas and not knows_waitaof(leader):
+        if leader.wait_replicas and not leader.knows("WAITAOF"):
             lacking.append(leader.name)
         else:
             ports = [server.port for server in cluster.servers[1:]]
