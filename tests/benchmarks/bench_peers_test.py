@@ -11,6 +11,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts" / "bench.d"))
 
+import features  # noqa: E402
 import kvrocks  # noqa: E402
 import peers  # noqa: E402
 import sweep_chart  # noqa: E402
@@ -21,7 +22,8 @@ from main_table import SECTIONS, MainTable  # noqa: E402
 from report import Goal, table  # noqa: E402
 from sections import rotated  # noqa: E402
 from servers import BenchError, CannedServer, Workspace  # noqa: E402
-from sweep import summary  # noqa: E402
+from sweep import load_rows, summary  # noqa: E402
+from sweep_rows import DataSet, steps_of, write  # noqa: E402
 
 LOAD = Path(sys.argv.pop(1)).resolve()
 CANNED = Path(sys.argv.pop(1)).resolve()
@@ -132,6 +134,44 @@ class SweepSummary(unittest.TestCase):
         self.assertIn("slowest, 0.12×: everysec", plot)
 
 
+class SweepRows(unittest.TestCase):
+    LOAD = write("SET key value", aim=1.5, processor_aim=1.0)
+
+    @staticmethod
+    def target(name: str, rate: int, processor_us: int) -> dict:
+        return {"name": name, "generator_busy": 0,
+                "slices": [{"rate": rate, "requests": 10, "process_ns": 10_000 * processor_us}]}
+
+    def rows(self, section: str) -> list:
+        targets = [self.target("ours", 200, 3), self.target("thrifty", 50, 1),
+                   self.target("fast", 100, 6)]
+        return list(load_rows(section, DataSet("data", 1, [], []), self.LOAD, targets,
+                              [self.target("canned", 400, 1)]))
+
+    def test_the_canned_rate_and_the_processor_time_are_beside_the_fastest_peer(self) -> None:
+        rate, time = self.rows("everysec")
+        self.assertEqual(rate.peers, {"thrifty": 50, "fast": 100})
+        self.assertEqual(rate.canned, {"rate": 400, "ratio": 4})
+        self.assertEqual(rate.processor_us, {"ours": 3, "theirs": 6, "ratio": 0.5})
+        self.assertEqual(rate.note, "canned: 400 /s, 4.00×; "
+                                    "processor time for a request: 3 µs beside 6 µs, 0.50×")
+        self.assertEqual((time.peer, time.ratio.median), ("fast", 0.5))
+
+    def test_aims_hold_only_with_everysec(self) -> None:
+        self.assertEqual([row.goal for row in self.rows("everysec")],
+                         [Goal("ratio", at_least=1.5), Goal("ratio", at_most=1)])
+        self.assertEqual([row.goal for row in self.rows("always")], [Goal("ratio", at_least=0.95)])
+
+    def test_processor_time_counts_in_no_mean(self) -> None:
+        means = [row.note for row in summary(2 * self.rows("everysec")) if "mean" in row.label]
+        self.assertEqual(means, 2 * ["behind in 0 of 2 rows"])
+
+    def test_no_sequence_of_the_features_is_split_between_connections(self) -> None:
+        for data in features.DATA_SETS:
+            for load in data.workloads:
+                self.assertEqual(load.pipeline % len(steps_of(load.command)), 0, load.name)
+
+
 class CannedReplies(InFolder):
     def setUp(self):
         super().setUp()
@@ -157,6 +197,7 @@ class CannedReplies(InFolder):
                       slice_ms=0, slices=2).results()[0]
         self.assertEqual(target["requests"], 10000)
         self.assertGreater(target["main_thread_ns"], 0)
+        self.assertGreaterEqual(self.server.cpu_s() * 1e9, target["process_ns"])
         self.assertLessEqual(target["main_thread_ns"], int(schedstat.read_text().split()[0]))
 
 
