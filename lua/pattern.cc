@@ -35,11 +35,11 @@ Matcher::Matcher(lua_State* state, std::string_view subject, std::string_view pa
   if (pattern.size() <= kLongestCachedPattern) {
     items_ = cached_items_of(pattern);
   } else {
-    memory_.add(pattern.size() * PatternItems::kMaxBytesPerByte);
+    memory_.add(pattern.size() * PatternItems::kMaxMemoryPerPatternByte);
     items_ = std::make_shared<PatternItems>(pattern);
   }
-  step(pattern.size() /
-       16);  // also if it was cached, so that the count depends on the script alone
+  // Counted for a cached pattern too, so that a script's work does not depend on earlier scripts.
+  step(pattern.size() / 16);
 }
 
 bool Matcher::search(size_t from, bool anchored) {
@@ -84,9 +84,9 @@ bool Matcher::match(size_t at, const PatternItem* item, int depth) {
         at = has_byte_of(*item->set, at) ? at + 1 : kNoMatch;
         break;
       case Kind::kOptional:
-      case Kind::kAny:
-      case Kind::kSome:
-      case Kind::kFewest:
+      case Kind::kZeroOrMore:
+      case Kind::kOneOrMore:
+      case Kind::kZeroOrMoreLazy:
         return match_repeated(at, item, depth + 1);
       case Kind::kOpenCapture:
         captures_[item->capture].begin = at;
@@ -120,7 +120,7 @@ bool Matcher::match_repeated(size_t at, const PatternItem* item, int depth) {
     step();
     return may_begin(item[1], from) && match(from, item + 1, depth);
   };
-  if (item->kind == Kind::kFewest) {
+  if (item->kind == Kind::kZeroOrMoreLazy) {
     while (!rest_matches(at)) {
       if (!has_byte_of(set, at++)) return false;
     }
@@ -131,7 +131,7 @@ bool Matcher::match_repeated(size_t at, const PatternItem* item, int depth) {
   for (; end > at; --end) {
     if (rest_matches(end)) return true;
   }
-  return item->kind != Kind::kSome && rest_matches(at);
+  return item->kind != Kind::kOneOrMore && rest_matches(at);
 }
 
 size_t Matcher::skip_balanced(size_t at, const PatternItem& item) {

@@ -68,7 +68,8 @@ Kind take_quantifier(std::string_view& rest) {
   const size_t at = rest.empty() ? rest.npos : std::string_view("?*+-").find(rest[0]);
   if (at == rest.npos) return Kind::kOne;
   rest.remove_prefix(1);
-  return std::array{Kind::kOptional, Kind::kAny, Kind::kSome, Kind::kFewest}[at];
+  return std::array{Kind::kOptional, Kind::kZeroOrMore, Kind::kOneOrMore,
+                    Kind::kZeroOrMoreLazy}[at];
 }
 
 }  // namespace
@@ -81,7 +82,7 @@ PatternItems::PatternItems(std::string_view pattern) {
   const ByteSet* first_bytes = nullptr;
   for (PatternItem& item : items_ | std::views::reverse) {
     if (item.kind != Kind::kOpenCapture && item.kind != Kind::kCloseCapture)
-      first_bytes = item.kind == Kind::kOne || item.kind == Kind::kSome ? item.set : nullptr;
+      first_bytes = item.kind == Kind::kOne || item.kind == Kind::kOneOrMore ? item.set : nullptr;
     item.first_bytes = first_bytes;
     loop.step();
   }

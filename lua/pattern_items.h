@@ -19,9 +19,9 @@ struct PatternItem {
     // Bytes of `set`: one, and then with the quantifiers ?, *, + and -.
     kOne,
     kOptional,
-    kAny,
-    kSome,
-    kFewest,
+    kZeroOrMore,
+    kOneOrMore,
+    kZeroOrMoreLazy,
     kOpenCapture,
     kCloseCapture,
     kBackReference,
@@ -46,7 +46,7 @@ class PatternItems {
   enum class Capture : uint8_t { kUnfinished, kText, kPosition };
 
   // No pattern takes more memory than this for each of its bytes.
-  static constexpr size_t kMaxBytesPerByte = sizeof(PatternItem) + sizeof(ByteSet) / 2;
+  static constexpr size_t kMaxMemoryPerPatternByte = sizeof(PatternItem) + sizeof(ByteSet) / 2;
 
   // A '^' at the start is an ordinary character.
   explicit PatternItems(std::string_view pattern);

@@ -91,9 +91,9 @@ def rows_of_data(bench: Bench, policy: str, data: DataSet) -> Iterator[Row]:
         with bench.running(policy) as servers, bench.canned() as canned:
             fill(bench, servers, data)
             for section, load in loads:
-                # The canned server delivers no messages, and a fixed rate shows no limit.
-                limit = [] if load.subscribers or load.rate else canned
-                targets = run_load(bench, servers + limit, data, load)
+                # The canned server delivers no messages, and a fixed rate says nothing of it.
+                canned_servers = [] if load.subscribers or load.rate else canned
+                targets = run_load(bench, servers + canned_servers, data, load)
                 yield from load_rows(section, data, load, targets[:len(servers)],
                                      targets[len(servers):])
 

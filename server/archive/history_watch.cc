@@ -8,26 +8,26 @@
 
 namespace kvorum::server {
 
-// Steady uploads show by their times that this cluster runs, and spare the billed listings.
+// Each upload's time shows that this cluster runs, so skip the listing, which the store bills.
 void HistoryWatch::note_log_upload() {
-  if (store_.downloads()) postpone_leaders_look();
+  if (store_.downloads()) postpone_leader_look();
 }
 
 bool HistoryWatch::poll_as_leader() {
-  if (now_us() < leaders_look_us_) return false;
-  postpone_leaders_look();
+  if (now_us() < next_leader_look_us_) return false;
+  postpone_leader_look();
   return format_allows_notes();
 }
 
 bool HistoryWatch::poll_without_leader(bool uploads, bool can_start) {
   const ClusterStorage& cluster = task_.cluster->storage();
   if (uploads || task_.log.leading() || cluster.leaders_archive_hold().has_value()) {
-    leaderless_look_us_.reset();
+    next_leaderless_look_us_.reset();
     return false;
   }
-  if (!leaderless_look_us_.has_value()) leaderless_look_us_ = now_us() + interval_us();
-  if (now_us() < *leaderless_look_us_ || !can_start) return false;
-  leaderless_look_us_.reset();
+  if (!next_leaderless_look_us_.has_value()) next_leaderless_look_us_ = now_us() + interval_us();
+  if (now_us() < *next_leaderless_look_us_ || !can_start) return false;
+  next_leaderless_look_us_.reset();
   return cluster.use_of_archive() == OutsideUse::kAllowed && format_allows_notes();
 }
 

@@ -1,7 +1,7 @@
-// Decides when this node looks for other histories in the archive, to note that its cluster runs
-// beside them (ArchiveJobs::note_other_histories). An idle cluster uploads nothing. Without that
-// note, a later restore would take a drill beside it for its replacement. The archiver runs the
-// job. Belongs to the loop.
+// Decides when this node checks the archive for other histories, and records there that its cluster
+// still runs (ArchiveJobs::note_other_histories). An idle cluster uploads nothing, so without that
+// record a later restore would mistake a test restore for the cluster's successor. The archiver
+// runs the job. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ class HistoryWatch {
       : task_(task), store_(store) {}
 
   // The first look of a leader comes one interval after this call.
-  void note_new_leadership() { postpone_leaders_look(); }
+  void note_new_leadership() { postpone_leader_look(); }
   void note_log_upload();
 
   // For a leader that can start the job now. True: start it. The next interval then begins.
@@ -30,15 +30,15 @@ class HistoryWatch {
   [[nodiscard]] bool poll_without_leader(bool uploads, bool can_start);
 
  private:
-  void postpone_leaders_look() { leaders_look_us_ = now_us() + interval_us(); }
+  void postpone_leader_look() { next_leader_look_us_ = now_us() + interval_us(); }
   [[nodiscard]] bool format_allows_notes() const;
   [[nodiscard]] int64_t interval_us() const;
   [[nodiscard]] int64_t now_us() const { return task_.clock.monotonic_us(); }
 
   const TaskContext& task_;
   const storage::ArchiveStore& store_;
-  int64_t leaders_look_us_ = 0;                // when the next look is due; monotonic
-  std::optional<int64_t> leaderless_look_us_;  // the same; nullopt while there is a leader
+  int64_t next_leader_look_us_ = 0;                 // monotonic
+  std::optional<int64_t> next_leaderless_look_us_;  // nullopt while there is a leader
 };
 
 }  // namespace kvorum::server

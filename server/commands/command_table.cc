@@ -16,8 +16,9 @@ namespace {
 
 constexpr size_t kLongestName = 31;
 
-// A name in lower case, padded with zeros, and its length. It is hashed and compared without a
-// call: every command of a script is looked up.
+// A command's name in lower case, padded with zeros; the last byte is its length. Comparing it
+// needs no memcmp(), which matters as each redis.call() looks one up. Only the first 16 bytes are
+// hashed.
 struct NameKey {
   // REQUIRES: the name is no longer than kLongestName.
   explicit NameKey(std::string_view name) {

@@ -25,7 +25,7 @@ ElementsByName Entry::elements_by_name(uint64_t hash_seed) const {
 
 Elements Entry::elements(uint64_t hash_seed) const {
   if (is_large()) return static_cast<const Collection*>(large())->elements();
-  return inline_elements(type(), hash_seed, inline_value());
+  return inline_elements(type(), hash_seed, inline_value(), has_kept_hash() ? kept_hash().rows : 0);
 }
 
 ExpiryMs Entry::first_field_expiry_ms() const {
@@ -102,8 +102,10 @@ EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Referenc
   const std::string_view run = collection->only_run();
   const bool fields_expire = collection->fields_expire();
   const bool large = run.empty() || run.size() > kMaxInlineRows;
-  EntryPtr entry = large ? make_large(fields, std::move(collection))
-                         : make_inline_rows(fields, run, {collection->hash(), collection->size()});
+  EntryPtr entry =
+      large ? make_large(fields, std::move(collection)) : make_inline_rows(fields, run, [&] {
+        return RowsHash{collection->hash(), collection->size()};
+      });
   set_fields_expire(*entry, fields_expire);
   return entry;
 }
@@ -115,8 +117,7 @@ EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::
   if (old != nullptr && old->has_kept_hash()) few.keep_hash(hash_inline_rows(*old, hash_seed));
   if (few.change(change)) {
     if (few.rows().empty()) return nullptr;
-    const bool is_short = few.rows().size() <= Entry::kMaxRowBytesWithoutHash;
-    EntryPtr entry = make_inline_rows(fields, few.rows(), is_short ? RowsHash() : few.hash());
+    EntryPtr entry = make_inline_rows(fields, few.rows(), [&] { return few.hash(); });
     const bool may_expire = few.wrote_expiry() || (old != nullptr && old->fields_expire());
     if (may_expire && fields.type == ValueType::kHash) {
       set_fields_expire(*entry, first_to_expire(few.rows()).expiry_ms != 0);
@@ -128,9 +129,11 @@ EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::
   return collection->size() == 0 ? nullptr : make_collection(fields, std::move(collection));
 }
 
-EntryPtr EntryAccess::make_inline_rows(const Fields& fields, std::string_view rows, RowsHash hash) {
+EntryPtr EntryAccess::make_inline_rows(const Fields& fields, std::string_view rows,
+                                       absl::FunctionRef<RowsHash()> hash_of_rows) {
   static_assert(kMaxInlineRows <= UINT16_MAX);
   if (rows.size() <= Entry::kMaxRowBytesWithoutHash) return make(fields, rows);
+  const RowsHash hash = hash_of_rows();
   const Entry::KeptHash kept{hash.hash, static_cast<uint16_t>(hash.rows)};
   EntryPtr entry = allocate(fields, false, rows.size() + sizeof(kept));
   std::memcpy(value_bytes(*entry), rows.data(), rows.size());
@@ -164,7 +167,7 @@ EntryPtr EntryAccess::make_sharing(const Entry& from, std::string_view key, Expi
                                    Stamp stamp, EntryPool* pool) {
   const Fields fields{key, from.type(), from.raw(), expiry_ms, stamp, pool};
   EntryPtr entry = from.is_large() ? make_large(fields, from.large()->share())
-                                   : make(fields, from.inline_bytes());
+                                   : make(fields, from.inline_value_and_hash());
   set_fields_expire(*entry, from.fields_expire());
   return entry;
 }

@@ -41,7 +41,7 @@ class Entry {
   // changes.
   std::string_view string() const {
     if (is_large()) return static_cast<const LargeString*>(large())->view();
-    return inline_bytes();
+    return inline_value_and_hash();
   }
   // Keeps string() valid and unchanged, whatever happens to the entry. REQUIRES: it is longer than
   // kMaxInlineValueBytes.
@@ -157,7 +157,7 @@ class Entry {
     std::memcpy(&length, bytes() + key_length_offset(), sizeof(length));
     return length;
   }
-  std::string_view inline_bytes() const {
+  std::string_view inline_value_and_hash() const {
     return {bytes() + key_offset() + key_size(), length_and_access_ & kLengthMask};
   }
   bool has_kept_hash() const {
@@ -165,9 +165,15 @@ class Entry {
            type() != ValueType::kString && is_built_in(type());
   }
   std::string_view inline_value() const {
-    std::string_view value = inline_bytes();
+    std::string_view value = inline_value_and_hash();
     if (has_kept_hash()) value.remove_suffix(sizeof(KeptHash));
     return value;
+  }
+  // REQUIRES: has_kept_hash().
+  KeptHash kept_hash() const {
+    KeptHash kept;
+    std::memcpy(&kept, inline_value_and_hash().end() - sizeof(kept), sizeof(kept));
+    return kept;
   }
   LargeValue* large() const {
     LargeValue* large;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/entry_pool.h"
 #include "storage/values/digest.h"
@@ -27,8 +28,8 @@ class EntryAccess {
     EntryPool* pool = nullptr;  // where the memory comes from; null: the allocator
   };
 
-  // For a type without rows. Its value is inline or large by its length alone, so equal contents
-  // have one representation.
+  // A value without rows is inline or large by its length alone, so equal contents have one
+  // representation. For a collection, `value` must be as Entry::inline_value_and_hash().
   static EntryPtr make(const Fields& fields, std::string_view value);
   // `encoded`: as snapshots have it. Null only as for CompoundMethods::create.
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
@@ -67,8 +68,7 @@ class EntryAccess {
   // REQUIRES: it is a collection, and !is_large().
   static RowsHash hash_inline_rows(const Entry& entry, uint64_t hash_seed) {
     if (!entry.has_kept_hash()) return hash_rows(entry.type(), hash_seed, entry.inline_value());
-    Entry::KeptHash kept;
-    std::memcpy(&kept, entry.inline_value().end(), sizeof(kept));
+    const Entry::KeptHash kept = entry.kept_hash();
     return {kept.hash, kept.rows};
   }
   // Releases the large value. Afterwards the entry may only be destroyed, or get one by
@@ -120,8 +120,8 @@ class EntryAccess {
     return {hash_large_entry(traits, entry.key(), rows.hash, rows.rows, hash_seed), rows.rows};
   }
 
-  // `hash` is needed only if the rows are longer than Entry::kMaxRowBytesWithoutHash.
-  static EntryPtr make_inline_rows(const Fields& fields, std::string_view rows, RowsHash hash);
+  static EntryPtr make_inline_rows(const Fields& fields, std::string_view rows,
+                                   absl::FunctionRef<RowsHash()> hash_of_rows);
   static EntryPtr make_large(const Fields& fields, LargeValue::Reference value);
   static EntryPtr allocate(const Fields& fields, bool large, size_t inline_bytes);
   static char* value_bytes(Entry& entry) {

@@ -274,9 +274,10 @@ std::string_view WalWriter::padding(uint64_t at, Position last, Lsn commit) {
   return {padding_.data(), size};
 }
 
-// Before the kernel changes a part of a spare's page that it has not cached, it reads that page
-// from the disk. So the first write to each sector fills it.
-uint64_t WalWriter::zeros_after(uint64_t written) const {
+// How many zeros to append to a write of `written` bytes. The kernel reads an uncached page from
+// the disk before it changes a part of it, so the first write to an existing sector is padded to
+// its end.
+uint64_t WalWriter::zeros_to_sector_end(uint64_t written) const {
   const uint64_t sector = options_.sector_bytes;
   const uint64_t end = end_ + written, in_sector = end % sector;
   const bool is_first = in_sector != 0 && in_sector <= written;
@@ -289,7 +290,7 @@ absl::Status WalWriter::write(std::span<const std::string_view> frames) {
   for (const std::string_view frame : frames) size += frame.size();
   CHECK(size % kFrameUnitBytes == 0);
   absl::InlinedVector<std::string_view, 8> pieces(frames.begin(), frames.end());
-  if (const uint64_t zeros = zeros_after(size); zeros != 0)
+  if (const uint64_t zeros = zeros_to_sector_end(size); zeros != 0)
     pieces.emplace_back(kZeros.data(), zeros);
   absl::Status status = file_->write_at(end_, pieces);
   if (status.ok()) {

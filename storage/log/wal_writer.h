@@ -134,7 +134,7 @@ class WalWriter {
   absl::Status write_start(const LogState& state, bool early);
   bool marks_unsynced_segment() const;
   void leave_segment();
-  uint64_t zeros_after(uint64_t written) const;
+  uint64_t zeros_to_sector_end(uint64_t written) const;
   absl::Status write_zeros(uint64_t begin, uint64_t end);
   absl::Status take_back(uint64_t size);
   absl::Status sync_failure(const absl::Status& status) const;

@@ -163,8 +163,8 @@ bool are_rows(ValueType type, std::string_view rows) {
   return true;
 }
 
-Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows) {
-  return {order_of(type), row_tail(type), seed, rows};
+Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows, uint64_t count) {
+  return {order_of(type), row_tail(type), seed, rows, count};
 }
 
 [[gnu::flatten]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows) {

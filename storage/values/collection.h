@@ -63,8 +63,10 @@ struct ExchangedRange {
 // False if the bytes are not one row or more of a collection.
 [[nodiscard]] bool are_rows(ValueType type, std::string_view rows);
 
-// The rows of a collection that lies in its entry. `seed`: the keyspace's.
-[[nodiscard]] Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows);
+// The rows of a collection that lies in its entry. `seed`: the keyspace's. `count`: 0 if it is not
+// known.
+[[nodiscard]] Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows,
+                                       uint64_t count = 0);
 class Collection final : public CompoundValue {
  public:
   using Reference = std::unique_ptr<Collection, Release>;

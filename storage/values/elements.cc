@@ -119,7 +119,7 @@ Elements::Place Elements::start() const {
 }
 
 uint64_t Elements::size() const {
-  if (root_ != nullptr) return rows_;
+  if (root_ != nullptr || rows_ != 0) return rows_;
   return RowRun(flat_.data(), flat_.data() + flat_.size(), tail_).count();
 }
 

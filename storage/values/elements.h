@@ -29,9 +29,9 @@ class Elements {
     kPlace,  // as they were inserted (lists)
   };
 
-  // Rows in one run, `flat`. `seed`: of the hashes.
-  Elements(Order order, RowTail tail, uint64_t seed, std::string_view flat = {})
-      : order_(order), tail_(tail), seed_(seed), flat_(flat) {}
+  // Rows in one run, `flat`. `seed`: of the hashes. `rows`: their number; 0 if it is not known.
+  Elements(Order order, RowTail tail, uint64_t seed, std::string_view flat = {}, uint64_t rows = 0)
+      : order_(order), tail_(tail), seed_(seed), flat_(flat), rows_(rows) {}
 
   // A row, or the end.
   class Place {
@@ -97,7 +97,7 @@ class Elements {
   [[nodiscard]] Order order() const { return order_; }
   [[nodiscard]] RowTail tail() const { return tail_; }
   [[nodiscard]] uint64_t seed() const { return seed_; }
-  // Counts them where they lie in one run.
+  // Counts them where they lie in one run, unless their number was given.
   [[nodiscard]] uint64_t size() const;
 
   [[nodiscard]] Place begin() const;
@@ -155,7 +155,7 @@ class Elements {
   uint64_t seed_;
   std::string_view flat_;
   TreeNode* root_ = nullptr;
-  uint64_t rows_ = 0;  // of the tree
+  uint64_t rows_ = 0;  // of the tree, or of flat_ if that is known
 
  private:
   // REQUIRES: in a tree, rank < size().

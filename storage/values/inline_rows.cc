@@ -87,19 +87,20 @@ RowsHash InlineRows::hash_after_splice(RowsHash all, size_t offset, size_t remov
   using list_hash::add;
   using list_hash::shift;
   using list_hash::subtract;
-  const RowsHash gone = hash_of(rows().substr(offset, removed)), come = hash_of(added);
-  const uint64_t count = all.rows - gone.rows + come.rows;
-  if (type_ != ValueType::kList) return {all.hash - gone.hash + come.hash, count};
-  // At either end of the list, the rows that stay need not be read.
+  const RowsHash old_run = hash_of(rows().substr(offset, removed)), new_run = hash_of(added);
+  const uint64_t count = all.rows - old_run.rows + new_run.rows;
+  if (type_ != ValueType::kList) return {all.hash - old_run.hash + new_run.hash, count};
+  // A list's hash covers positions, so the rows after the splice shift. At either end of the list,
+  // no other row is read.
   const bool is_at_end = offset + removed == size_;
   const RowsHash front =
-      is_at_end ? RowsHash{.rows = all.rows - gone.rows} : hash_of(rows().substr(0, offset));
+      is_at_end ? RowsHash{.rows = all.rows - old_run.rows} : hash_of(rows().substr(0, offset));
   const auto rank = static_cast<int64_t>(front.rows);
-  const uint64_t others = subtract(all.hash, shift(gone.hash, rank));
-  const uint64_t behind = is_at_end ? 0 : subtract(others, front.hash);
-  const uint64_t moved =
-      shift(behind, static_cast<int64_t>(come.rows) - static_cast<int64_t>(gone.rows));
-  return {add(add(subtract(others, behind), shift(come.hash, rank)), moved), count};
+  const uint64_t unchanged = subtract(all.hash, shift(old_run.hash, rank));
+  const uint64_t before = is_at_end ? unchanged : front.hash;
+  const auto growth = static_cast<int64_t>(new_run.rows) - static_cast<int64_t>(old_run.rows);
+  const uint64_t after = shift(subtract(unchanged, before), growth);
+  return {add(add(before, shift(new_run.hash, rank)), after), count};
 }
 
 bool InlineRows::splice(size_t offset, size_t removed, std::string_view added) {

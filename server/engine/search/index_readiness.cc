@@ -17,7 +17,8 @@ bool query_uses(const search::Query& query, const search::Field& field) {
                              [&](const search::Query& child) { return query_uses(child, field); });
 }
 
-bool uses_unread_field(const search::NamedIndex& named, const search::QueryRequest& request) {
+bool request_uses_unread_field(const search::NamedIndex& named,
+                               const search::QueryRequest& request) {
   const auto unread = named.definition->fields | std::views::drop(named.ready_fields);
   return std::ranges::any_of(unread, [&](const search::Field& field) {
     return query_uses(request.query, field) ||
@@ -36,12 +37,12 @@ bool uses_unread_field(const search::NamedIndex& named, const Command& command,
   if (command.name == "ft.aggregate") {
     const auto plan =
         search::parse_aggregate(arguments.subspan(2), definition, query_defaults(options));
-    return plan.ok() && uses_unread_field(named, plan->request);
+    return plan.ok() && request_uses_unread_field(named, plan->request);
   }
   const auto request =
       search::parse_request(arguments.subspan(2), definition, query_defaults(options));
   return request.ok() &&
-         (uses_unread_field(named, *request) || is_unread(request->page.sort_field));
+         (request_uses_unread_field(named, *request) || is_unread(request->page.sort_field));
 }
 
 }  // namespace

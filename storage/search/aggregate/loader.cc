@@ -19,7 +19,8 @@ bool has_type(const Load& load, FieldType type) {
   return load.field != nullptr && load.field->type == type;
 }
 
-// Also a lone boolean of a path that can match several: it is the tag "true", and not the number 1.
+// True for a TAG field with several matches or an array. Also true for a single boolean at a path
+// that can match several values: it counts as the tag "true", not as the number 1.
 bool has_list_of_tags(const Load& load, std::string_view document, const json::Matches& matches) {
   if (!has_type(load, FieldType::kTag)) return false;
   const json::Kind kind = json::kind_of(matches.front().in(document));
@@ -170,7 +171,7 @@ std::optional<Loader::FieldValues> Loader::values_of(const Load& load, std::stri
                                                      const json::Matches& matches) {
   FieldValues values;
   if (load.field == nullptr) return values;
-  const bool collects = load.is_read && has_list_of_tags(load, document, matches);
+  const bool collects = load.is_used_by_step && has_list_of_tags(load, document, matches);
   absl::flat_hash_set<std::string> known;
   ValueList tags;
   const auto add = [&](std::string_view text) {

@@ -27,7 +27,7 @@ Slot Properties::add_slot(size_t& row_size) {
 Slot Properties::read(std::string_view name, std::string_view error_if_unknown) {
   if (const Column* column = find(name)) {
     const auto wanted = std::ranges::find(wanted_, column->slot, &Wanted::slot);
-    if (wanted != wanted_.end() && !is_grouped()) wanted->is_read = true;
+    if (wanted != wanted_.end() && !is_grouped()) wanted->is_used_by_step = true;
     return column->slot;
   }
   if (is_grouped()) in_.fail(error_if_unknown);
@@ -117,7 +117,7 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
                 .field = field,
                 .is_sortable = field->sortable,
                 .is_named = is_named,
-                .is_read = wanted.is_read,
+                .is_used_by_step = wanted.is_used_by_step,
                 .shows_all = shows_all};
   }
   if (wanted.source == kKeyProperty) return Load{kKey, wanted.slot};
@@ -135,7 +135,7 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
               .path = *std::move(path),
               .field = tags == definition_.fields.end() ? nullptr : &*tags,
               .is_named = true,
-              .is_read = wanted.is_read,
+              .is_used_by_step = wanted.is_used_by_step,
               .shows_all = shows_all};
 }
 

@@ -33,7 +33,7 @@ class Properties {
     std::string source;
     Slot slot;
     std::optional<std::string> error_if_unknown;  // nullopt: LOAD has named it
-    bool is_read = false;                         // by a step
+    bool is_used_by_step = false;
   };
 
   Column* find(std::string_view name);

@@ -33,7 +33,7 @@ struct Load {
   const Field* field = nullptr;  // if the index has one of that name, or tags at that path
   bool is_sortable = false;      // Redis takes such a field from the index, and not from the key
   bool is_named = false;         // by LOAD
-  bool is_read = false;          // by a step, and not only shown
+  bool is_used_by_step = false;  // and not only shown
   bool shows_all = false;        // all matches of the path, as from dialect 3 on
 };
 
