@@ -16,15 +16,17 @@ constexpr int kMaxPatternDepth = 1000;
 constexpr size_t kLongestCachedPattern = 256;
 
 // Lua has one copy of each string, so a pattern mostly comes again at the same address.
-const std::shared_ptr<const PatternItems>& cached_items_of(std::string_view pattern) {
+const std::shared_ptr<PatternItems>& cached_items_of(std::string_view pattern) {
   struct Cached {
     std::string pattern;
-    std::shared_ptr<const PatternItems> items;
+    std::shared_ptr<PatternItems> items;
   };
   thread_local std::array<Cached, 61> cache;
   Cached& cached = cache[reinterpret_cast<uintptr_t>(pattern.data()) % cache.size()];
-  if (cached.items == nullptr || cached.pattern != pattern)
+  if (cached.items == nullptr || cached.pattern != pattern) {
     cached = {std::string(pattern), std::make_shared<PatternItems>(pattern)};
+    cached.items->parse_chunk(pattern.size() + 1);
+  }
   return cached.items;
 }
 
@@ -32,18 +34,29 @@ const std::shared_ptr<const PatternItems>& cached_items_of(std::string_view patt
 
 Matcher::Matcher(lua_State* state, std::string_view subject, std::string_view pattern)
     : state_(state), supervisor_(Supervisor::of(state)), subject_(subject), memory_(state) {
-  if (pattern.size() <= kLongestCachedPattern) {
-    items_ = cached_items_of(pattern);
-  } else {
-    memory_.add(pattern.size() * PatternItems::kMaxMemoryPerPatternByte);
+  if (pattern.size() > kLongestCachedPattern) {
     items_ = std::make_shared<PatternItems>(pattern);
+    return;
   }
+  items_ = cached_items_of(pattern);
   // Counted for a cached pattern too, so that a script's work does not depend on earlier scripts.
   step(pattern.size() / 16);
 }
 
+// A long pattern is parsed only as far as a match gets, in chunks that double.
+const PatternItem* Matcher::reach_chunk(size_t number) {
+  if (number == items_->chunk_count()) {
+    const size_t bytes = items_->unparsed_bytes(), count = std::min(size_t{2} << number, bytes + 1);
+    memory_.add(count * PatternItems::kMostBytesPerItem);
+    step();  // stops the script if it has no room for that
+    items_->parse_chunk(count);
+    step((bytes - items_->unparsed_bytes()) / 4);
+  }
+  return items_->chunk(number);
+}
+
 bool Matcher::search(size_t from, bool anchored) {
-  const PatternItem& first = items_->first();
+  const PatternItem& first = *reach_chunk(0);
   for (begin_ = from; begin_ <= subject_.size(); ++begin_) {
     if (!anchored && first.first_bytes != nullptr)
       begin_ = find_byte(*first.first_bytes, true, begin_);
@@ -103,6 +116,8 @@ bool Matcher::match(size_t at, const PatternItem* item, int depth) {
       case Kind::kFrontier:
         at = skip_frontier(at, *item->set);
         break;
+      case Kind::kNextChunk:
+        return match(at, reach_chunk(item->next_chunk), depth);
       case Kind::kEnd:
       case Kind::kEndOfSubject:
         end_ = at;

@@ -37,6 +37,8 @@ class Matcher {
   };
   static constexpr size_t kNoMatch = std::string_view::npos;
 
+  // The first item of a chunk, which it parses if that is the next one.
+  const PatternItem* reach_chunk(size_t number);
   // `at` is a position in the subject. These two match `item` and all that follow it.
   bool match(size_t at, const PatternItem* item, int depth);
   bool match_repeated(size_t at, const PatternItem* item, int depth);
@@ -60,7 +62,7 @@ class Matcher {
   Supervisor& supervisor_;
   const std::string_view subject_;
   Reservation memory_;  // for the items of a long pattern
-  std::shared_ptr<const PatternItems> items_;
+  std::shared_ptr<PatternItems> items_;
   size_t begin_ = 0;
   size_t end_ = 0;
   std::array<Span, kMaxCaptures> captures_;

@@ -74,13 +74,16 @@ Kind take_quantifier(std::string_view& rest) {
 
 }  // namespace
 
-PatternItems::PatternItems(std::string_view pattern) {
-  items_.reserve(pattern.size() + 1);
+void PatternItems::parse_chunk(size_t most_items) {
+  std::vector<PatternItem>& items = chunks_.emplace_back();
+  items.reserve(std::min(most_items, unparsed_.size()) + 1);
+  const PatternItem link{.kind = Kind::kNextChunk,
+                         .next_chunk = static_cast<uint8_t>(chunks_.size())};
   base::LongLoop loop;
-  for (; items_.empty() || items_.back().kind < Kind::kEnd; loop.step())
-    items_.push_back(take_item(pattern));
+  for (; items.empty() || items.back().kind < Kind::kNextChunk; loop.step())
+    items.push_back(items.size() == most_items ? link : take_item(unparsed_));
   const ByteSet* first_bytes = nullptr;
-  for (PatternItem& item : items_ | std::views::reverse) {
+  for (PatternItem& item : items | std::views::reverse) {
     if (item.kind != Kind::kOpenCapture && item.kind != Kind::kCloseCapture)
       first_bytes = item.kind == Kind::kOne || item.kind == Kind::kOneOrMore ? item.set : nullptr;
     item.first_bytes = first_bytes;

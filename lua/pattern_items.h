@@ -27,7 +27,8 @@ struct PatternItem {
     kBackReference,
     kBalanced,
     kFrontier,  // of `set`
-    // These three end the items.
+    // These four end a chunk of items.
+    kNextChunk,
     kEnd,
     kEndOfSubject,
     kMalformed,  // as in Lua, it is an error only if the matcher gets there
@@ -35,6 +36,7 @@ struct PatternItem {
 
   Kind kind = Kind::kEnd;
   uint8_t capture = 0;
+  uint8_t next_chunk = 0;
   char opening = 0, closing = 0;  // of kBalanced
   const ByteSet* set = nullptr;
   // A match of this and the later items begins with one of these bytes. Null: that is not known.
@@ -45,15 +47,21 @@ class PatternItems {
  public:
   enum class Capture : uint8_t { kUnfinished, kText, kPosition };
 
-  // No pattern takes more memory than this for each of its bytes.
-  static constexpr size_t kMaxMemoryPerPatternByte = sizeof(PatternItem) + sizeof(ByteSet) / 2;
+  // With its set.
+  static constexpr size_t kMostBytesPerItem = sizeof(PatternItem) + 2 * sizeof(ByteSet);
 
-  // A '^' at the start is an ordinary character.
-  explicit PatternItems(std::string_view pattern);
+  // Parses nothing yet. A '^' at the start is an ordinary character. `pattern` must stay valid
+  // until all of it is parsed.
+  explicit PatternItems(std::string_view pattern) : unparsed_(pattern) {}
   PatternItems(const PatternItems&) = delete;
   PatternItems& operator=(const PatternItems&) = delete;
 
-  [[nodiscard]] const PatternItem& first() const { return items_.front(); }
+  // Adds a chunk of at most so many items. REQUIRES: the last chunk ends with kNextChunk.
+  void parse_chunk(size_t most_items);
+  [[nodiscard]] size_t unparsed_bytes() const { return unparsed_.size(); }
+  [[nodiscard]] size_t chunk_count() const { return chunks_.size(); }
+  [[nodiscard]] const PatternItem* chunk(size_t number) const { return chunks_[number].data(); }
+  // Of the items so far.
   [[nodiscard]] const std::vector<Capture>& captures() const { return captures_; }
   // Of kMalformed.
   [[nodiscard]] const char* error() const { return error_; }
@@ -67,7 +75,8 @@ class PatternItems {
   const ByteSet* take_set(std::string_view& rest);
   PatternItem malformed(const char* error);
 
-  std::vector<PatternItem> items_;
+  std::string_view unparsed_;
+  std::vector<std::vector<PatternItem>> chunks_;
   std::forward_list<ByteSet> bracketed_sets_;
   std::vector<Capture> captures_;
   const char* error_ = nullptr;

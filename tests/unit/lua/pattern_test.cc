@@ -31,6 +31,10 @@ constexpr const char* kDrawnCases = R"(
   local lines = {}
   for i = 1, 2000 do
     local pattern, subject = draw(parts, 6), draw(letters, 10)
+    if i % 4 == 0 then  -- too long for the cache
+      local at = below(#pattern + 1)
+      pattern = pattern:sub(1, at) .. '[' .. ('z'):rep(300) .. ']?' .. pattern:sub(at + 1)
+    end
     lines[i] = pattern .. ' in ' .. subject .. ': ' .. shown(pcall(string.match, subject, pattern)) ..
                ' ' .. shown(pcall(string.gsub, subject, pattern, '{%1}'))
   end
@@ -47,6 +51,14 @@ TEST_F(LuaTest, DrawnPatternsMatchAsInLuaJit) {
     ASSERT_EQ(run(source), std::string(lua_tostring(plain.get(), -1))) << "seed " << seed;
     lua_pop(plain.get(), 1);
   }
+}
+
+TEST_F(LuaTest, ALongPatternCostsOnlyWhatItsMatchReaches) {
+  EXPECT_EQ(
+      run("local p = '^' .. ('a'):rep(1e6) for i = 1, 1000 do assert(not ('b'):match(p)) end"),
+      "nil");
+  EXPECT_LT(lua_.instructions_run(), 200'000u);
+  EXPECT_EQ(run("return #('a'):rep(1e4):match(('a'):rep(1e4))"), "10000");
 }
 
 TEST_F(LuaTest, APatternOutlastsThoseThatItsReplacementFunctionUses) {
