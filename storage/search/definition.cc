@@ -137,7 +137,9 @@ bool DefinitionParser::accept_unless_field(std::string_view option) {
   const auto is_next = [this](std::string_view word) {
     return base::equal_ignoring_case(in_.peek(1), word);
   };
-  return !is_next("AS") && std::ranges::none_of(kTypeNames, is_next) && in_.accept(option);
+  if (!is_next("AS") && std::ranges::none_of(kTypeNames, is_next)) return in_.accept(option);
+  result_.has_field_named_like_option |= base::equal_ignoring_case(in_.peek(0), option);
+  return false;
 }
 
 // Returns false if the next argument is not an option of this field's type.
@@ -222,6 +224,7 @@ bool Definition::has_prefix_of(std::string_view key) const {
 void Definition::take_new_fields(Definition altered) {
   fields.append_range(altered.fields | std::views::drop(fields.size()) | std::views::as_rvalue);
   stemmed_fields = altered.stemmed_fields;
+  has_field_named_like_option = altered.has_field_named_like_option;
 }
 
 absl::StatusOr<Definition> parse_definition(std::string_view index, Arguments arguments) {

@@ -67,6 +67,7 @@ struct Definition {
   std::vector<std::string_view> hints;  // NOOFFSETS and its like, which are only shown
   std::deque<Field> fields;  // searches point to them, also while FT.ALTER appends others
   TextFields stemmed_fields = 0;
+  bool has_field_named_like_option = false;  // which release 0.7.0 cannot parse
 };
 
 // `arguments`: those after the index's name.

@@ -12,6 +12,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
@@ -26,6 +27,14 @@ std::string obstacle_to_indexes(CommandContext& context) {
   if (node.region_status().active) return "ERR regions have no search indexes";
   if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
   return {};
+}
+
+bool check_field_names(CommandContext& context, const search::Definition& definition) {
+  return !definition.has_field_named_like_option ||
+         context.node.cluster_status().version >= storage::kFieldNamesVersion ||
+         fail_with(context,
+                   "ERR a field that is named like an option needs format version 17: see MEMBER "
+                   "UPGRADE");
 }
 
 }  // namespace
@@ -43,6 +52,7 @@ void ft_create_command(CommandContext& context) {
   const absl::StatusOr<search::Definition> definition = search::parse_definition(name, arguments);
   if (!definition.ok()) return context.reply.error(base::view(definition.status().message()));
   if (!check_index_rights(context, definition, kReadsKey)) return;
+  if (!check_field_names(context, *definition)) return;
   if (context.node.index_upkeep().indexes().all().size() >= search::kMaxIndexes)
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
@@ -66,6 +76,7 @@ void ft_alter_command(CommandContext& context) {
   const absl::StatusOr<std::string> altered =
       search::with_more_fields(named->name, named->stored, context.arguments.last(in.left()));
   if (altered.ok()) {
+    if (!check_field_names(context, *search::decode_definition(named->name, *altered))) return;
     put_system_field(context, storage::kIndexesKey, named->name, *altered);
     if (!context.node.clock().replays()) std::ignore = find_index(context);
   } else if (context.command.name == "ft.alter" ||

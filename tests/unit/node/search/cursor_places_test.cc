@@ -100,6 +100,17 @@ TEST_F(CursorPlacesTest, AReadOnlyScriptAtAFollowerUsesTheLeadersCursors) {
   EXPECT_THAT(say(*leads, read), StartsWith("-Cursor not found"));
 }
 
+TEST_F(CursorPlacesTest, NoDefinitionIsStoredThatTheLastReleaseCannotParse) {
+  const uint32_t old = storage::kOldestRunningVersion;
+  builds = {{1, old}, {2, old}, {3, old}};
+  start_with_rows();
+  EXPECT_THAT(say(*leads, {"FT.CREATE", "j", "SCHEMA", "t", "TEXT", "weight", "NUMERIC"}),
+              HasSubstr("needs format version 17"));
+  EXPECT_EQ(say(*leads, {"FT.CREATE", "j", "SCHEMA", "weight", "TEXT"}), "+OK\r\n");
+  EXPECT_THAT(say(*leads, {"FT.ALTER", "j", "SCHEMA", "ADD", "phonetic", "TAG"}),
+              HasSubstr("needs format version 17"));
+}
+
 TEST_F(CursorPlacesTest, ANodeOfTheLastReleaseIsNotAskedForReceipts) {
   const uint32_t old = storage::kOldestRunningVersion;
   builds = {{1, old}, {2, old}, {3, old}};
