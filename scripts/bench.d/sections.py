@@ -49,6 +49,8 @@ class Scale:
     drift_share: float = 1  # of the data in the section drift
     drift_rest_s: float = 12  # jemalloc keeps freed pages for 10 s
     data_gb: float = 0.4  # in the sections full-nodes and witness
+    shop_keys: int = 200_000
+    shop_aged: bool = False  # also after all keys were overwritten
     witness_turns: int = 4  # in each role
     witness_failovers: int = 3  # of each kind in a turn
     witness_flags: tuple[str, ...] = ()
@@ -62,7 +64,7 @@ class Scale:
                      type_requests=9_600, absence_writes=300_000, sweep_slices=2,
                      sweep_slice_ms=10, sweep_jobs=50, archive_interval_s=1, element_mib=16,
                      drift_share=0.25, drift_rest_s=1, data_gb=0.08, witness_turns=2,
-                     witness_failovers=1,
+                     witness_failovers=1, shop_keys=5_000,
                      witness_flags=("--snapshot-wal-size", "64mb", "--segment-size", "8mb"))
 
 
