@@ -1,62 +1,59 @@
 #include "storage/search/document_set.h"
 
-#include <bit>
-
 namespace kvorum::search {
 
-uint64_t& DocumentSet::word_of(size_t number) {
-  const size_t page = number / kPageBits;
+DocumentPage& DocumentSet::add_page(DocumentNumber number) {
+  const size_t page = number / DocumentPage::kSize;
   if (page >= pages_.size()) pages_.resize(page + 1);
-  if (pages_[page] == nullptr) pages_[page] = std::make_unique<Page>();
-  return (*pages_[page])[number % kPageBits / 64];
-}
-
-bool DocumentSet::add(DocumentNumber number) {
-  if (has(number)) return false;
-  word_of(number) |= uint64_t{1} << number % 64;
-  ++size_;
-  return true;
+  pages_[page] = std::make_unique<DocumentPage>(number);
+  return *pages_[page];
 }
 
 bool DocumentSet::erase(DocumentNumber number) {
   if (!has(number)) return false;
-  word_of(number) &= ~(uint64_t{1} << number % 64);
+  page_for(number).erase(number);
   --size_;
   return true;
 }
 
-void DocumentSet::add_bits(size_t first_number, uint64_t bits) {
-  if (bits == 0) return;
-  uint64_t& word = word_of(first_number);
-  size_ += static_cast<size_t>(std::popcount(bits & ~word));
-  word |= bits;
-}
-
-void DocumentSet::add_below(DocumentNumber end) {
-  for (size_t first = 0; first < end; first += 64)
-    add_bits(first, end - first >= 64 ? UINT64_MAX : (uint64_t{1} << (end - first)) - 1);
+void DocumentSet::add_all(const DocumentPage& page) {
+  if (page.empty()) return;
+  DocumentPage& own = page_for(page.first_number());
+  size_ -= own.size();
+  own.add_all(page);
+  size_ += own.size();
 }
 
 void DocumentSet::add_all(const DocumentSet& other) {
-  for (size_t page = 0; other.size_ != 0 && page < other.pages_.size(); ++page) {
-    if (other.pages_[page] == nullptr) continue;
-    for (size_t word = 0; word < kPageBits / 64; ++word)
-      add_bits(page * kPageBits + word * 64, (*other.pages_[page])[word]);
+  for (const auto& page : other.pages_) {
+    if (page != nullptr) add_all(*page);
   }
 }
 
 std::optional<DocumentNumber> DocumentSet::first_from(DocumentNumber from) const {
-  for (size_t at = from; size_ != 0 && at / kPageBits < pages_.size();) {
-    const Page* const page = pages_[at / kPageBits].get();
-    if (page == nullptr) {
-      at += kPageBits - at % kPageBits;
-    } else if (const uint64_t bits = (*page)[at % kPageBits / 64] >> at % 64; bits != 0) {
-      return static_cast<DocumentNumber>(at + static_cast<size_t>(std::countr_zero(bits)));
-    } else {
-      at += 64 - at % 64;
-    }
+  for (size_t at = from / DocumentPage::kSize; size_ != 0 && at < pages_.size(); ++at) {
+    if (pages_[at] == nullptr || pages_[at]->empty() || pages_[at]->back() < from) continue;
+    if (pages_[at]->front() >= from) return pages_[at]->front();
+    DocumentPage rest = *pages_[at];
+    rest.erase_below(from);
+    return rest.front();
   }
   return std::nullopt;
+}
+
+DocumentPage DocumentSet::take_first(DocumentNumber from, size_t most) {
+  DocumentPage taken = page_for(*first_from(from)).take_first(most);
+  size_ -= taken.size();
+  return taken;
+}
+
+void DocumentSet::keep_members_in(DocumentPage& page) const {
+  const DocumentPage* const own = find_page(page.first_number());
+  own != nullptr ? page.keep_only(*own) : page.clear();
+}
+
+void DocumentSet::erase_members_from(DocumentPage& page) const {
+  if (const DocumentPage* own = find_page(page.first_number())) page.erase_all(*own);
 }
 
 }  // namespace kvorum::search

@@ -45,9 +45,20 @@ void Documents::remove(DocumentNumber number) {
   numbers_.erase(numbers_.find(all_[number].key()));
   set_extract(number, {});
   all_[number] = {.next_free = std::exchange(first_free_, number)};
+  indexed_.erase(number);
   if (size() != 0) return;
   all_ = std::deque<Document>();
+  indexed_ = DocumentSet();
+  stamps_.clear();
+  figures_.clear();
   first_free_ = kNone;
+}
+
+void Documents::set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures) {
+  all_[number].state = Document::State::kIndexed;
+  indexed_.add(number);
+  stamps_.set(number, stamp);
+  figures_.set(number, figures);
 }
 
 void Documents::set_extract(DocumentNumber number, std::string_view extract) {

@@ -9,15 +9,17 @@
 #include <string_view>
 
 #include "storage/disk/types.h"
+#include "storage/search/document_column.h"
+#include "storage/search/document_set.h"
 #include "storage/search/extract.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::search {
 
-// The words of a key, each counted by the weight of its field.
-struct WordCounts {
-  uint32_t all = 0;
-  uint32_t of_commonest = 0;
+// What the scorers need of a key for each match.
+struct ScoreFigures {
+  uint32_t length = 0;  // its words, each counted by the weight of its field
+  float score = 1;
 };
 
 struct Document {
@@ -31,18 +33,14 @@ struct Document {
   [[nodiscard]] std::string_view key() const { return key_in(extract()); }
   // At the cell with the hash of the text, which that of the words follows.
   [[nodiscard]] Cells text_cells() const { return Cells(extract()).skip(3 + size_t{2} * fields); }
-  // False if the field has failed, or has not been read yet.
-  [[nodiscard]] bool has_indexed(size_t field) const {
-    return field < fields && !(has_failures && has_failed_in(extract(), field));
-  }
+  [[nodiscard]] TermCell words() const { return {extract().substr(size - word_bytes)}; }
 
   char* bytes = nullptr;  // owned by Documents
-  storage::Hlc stamp{0};  // of the key's last change
   uint32_t size = 0;
-  WordCounts words = {};
-  DocumentNumber next_free = 0;  // if kFree
-  float score = 1;
-  uint16_t fields = 0;  // in its extract. After FT.ALTER the definition has more.
+  uint32_t word_bytes = 0;         // at the end of its extract
+  uint32_t highest_frequency = 0;  // of a word
+  DocumentNumber next_free = 0;    // if kFree
+  uint16_t fields = 0;             // in its extract. After FT.ALTER the definition has more.
   bool has_failures = false;
   State state = State::kFree;
 };
@@ -60,14 +58,20 @@ class Documents {
   void remove(DocumentNumber number);
   // REQUIRES: the key stays.
   void set_extract(DocumentNumber number, std::string_view extract);
+  // Takes it to the state kIndexed. `stamp`: of the key's last change.
+  void set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures);
 
+  [[nodiscard]] const DocumentSet& indexed() const { return indexed_; }
+  [[nodiscard]] storage::Hlc stamp_of(DocumentNumber number) const { return stamps_[number]; }
+  [[nodiscard]] ScoreFigures figures_of(DocumentNumber number) const { return figures_[number]; }
   // All numbers are below this.
   [[nodiscard]] DocumentNumber end() const { return static_cast<DocumentNumber>(all_.size()); }
   [[nodiscard]] Document& operator[](DocumentNumber number) { return all_[number]; }
   [[nodiscard]] const Document& operator[](DocumentNumber number) const { return all_[number]; }
   [[nodiscard]] size_t size() const { return numbers_.size(); }
   [[nodiscard]] size_t memory_bytes() const {
-    return all_.size() * sizeof(Document) + extract_bytes_;  // without tree()
+    return all_.size() * sizeof(Document) + extract_bytes_ + indexed_.memory_bytes() +
+           stamps_.memory_bytes() + figures_.memory_bytes();  // without tree()
   }
 
   // For the owner, who frees and defragments all its trees alike.
@@ -80,6 +84,9 @@ class Documents {
 
   storage::Tree numbers_;  // a key's number is its score
   std::deque<Document> all_;
+  DocumentSet indexed_;
+  DocumentColumn<storage::Hlc> stamps_{storage::Hlc{0}};
+  DocumentColumn<ScoreFigures> figures_{ScoreFigures()};
   DocumentNumber first_free_ = kNone;
   size_t extract_bytes_ = 0;
 };

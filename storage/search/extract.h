@@ -9,13 +9,14 @@
 // | next | the names of its missing fields, as terms |
 // | next | the time at which the key or its first field expires, as a number |
 // | next | a hash of its text |
-// | last | the words of all text fields, as terms |
+// | last | the words of all text fields in their order, as terms |
 //
 // A field has *failed* if its value does not fit its type or a limit. It then counts as missing.
-// Terms are rows with a value, sorted and without repeats. Vectors are in their columns alone.
+// Terms are their numbers in a TermColumn. Vectors are in their columns alone.
 // Extracts are only in memory. Pure.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -30,6 +31,8 @@ namespace kvorum::search {
 
 // The number of a key in one index. It is used again after the key has gone.
 using DocumentNumber = uint32_t;
+// The same for a word or tag in one column. Both differ between nodes, so they decide no order.
+using TermNumber = uint32_t;
 
 // Reads cells in their order. Those past the end are empty.
 class Cells {
@@ -60,12 +63,15 @@ class Cells {
 }
 // A field's second cell is this, or '$' and the text to sort by, or empty if it has no such text.
 inline constexpr std::string_view kFailedCell = "!";
+[[nodiscard]] inline std::string_view sort_cell_in(std::string_view extract, size_t field) {
+  return Cells(extract).skip(2 + 2 * field).next();
+}
 [[nodiscard]] inline bool has_failed_in(std::string_view extract, size_t field) {
-  return Cells(extract).skip(2 + 2 * field).next() == kFailedCell;
+  return sort_cell_in(extract, field) == kFailedCell;
 }
 [[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view extract,
                                                                   size_t field) {
-  const std::string_view cell = Cells(extract).skip(2 + 2 * field).next();
+  const std::string_view cell = sort_cell_in(extract, field);
   return cell.starts_with('$') ? std::optional(cell.substr(1)) : std::nullopt;
 }
 
@@ -79,31 +85,60 @@ inline constexpr std::string_view kFailedCell = "!";
   return number;
 }
 
-// Reads a cell of terms.
-class TermReader {
- public:
-  explicit TermReader(std::string_view cell) : at_(cell.data()), end_(at_ + cell.size()) { next(); }
-
-  void next() {
-    has_term = at_ != end_;
-    if (has_term) at_ = load_row(at_, storage::RowTail::kValue, term);
+// Of a term in one document.
+struct Occurrences {
+  bool operator==(const Occurrences&) const = default;
+  void operator+=(const Occurrences& more) {
+    frequency += more.frequency;
+    fields |= more.fields;
   }
 
-  bool has_term = false;
-  storage::Row term;
-
- private:
-  const char* at_;
-  const char* const end_;
-};
-
-// The value of a word's term.
-struct Occurrences {
   uint64_t frequency = 0;  // each counts as the weight of its field
   TextFields fields = 0;
 };
-void append_occurrences(const Occurrences& occurrences, std::string& out);
-// An empty value, as of a tag, occurs once in every field.
-[[nodiscard]] Occurrences load_occurrences(std::string_view value);
+
+// Among words, each value of a text field begins with a *mark*, which has the field's weight and
+// bit.
+inline constexpr uint32_t kFirstValueMark = 0xf800'0000;
+inline constexpr uint64_t kMaxWeight = 1'000'000;
+[[nodiscard]] inline uint32_t value_mark(const Occurrences& once) {
+  const uint64_t low = absl::Uint128Low64(once.fields), high = absl::Uint128High64(once.fields);
+  const int bit = low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high);
+  return kFirstValueMark | static_cast<uint32_t>(once.frequency) << 7 | static_cast<uint32_t>(bit);
+}
+[[nodiscard]] inline Occurrences occurrence_after(uint32_t mark) {
+  return {(mark - kFirstValueMark) >> 7, TextFields(1) << static_cast<int>(mark % 128)};
+}
+
+// Reads a cell of terms. Its *entries* are term numbers and marks.
+struct TermCell {
+  [[nodiscard]] size_t size() const { return bytes.size() / sizeof(uint32_t); }
+  [[nodiscard]] uint32_t operator[](size_t at) const {
+    uint32_t entry = 0;
+    std::memcpy(&entry, bytes.data() + at * sizeof(entry), sizeof(entry));
+    return entry;
+  }
+  // Calls visit(TermNumber, const Occurrences&) for each single occurrence.
+  template <class Visit>
+  void for_each_term(Visit visit) const {
+    Occurrences once = {1, 1};
+    for (size_t at = 0; at < size(); ++at) {
+      if (const uint32_t entry = (*this)[at]; entry < kFirstValueMark) {
+        visit(entry, once);
+      } else {
+        once = occurrence_after(entry);
+      }
+    }
+  }
+  [[nodiscard]] Occurrences occurrences_of(TermNumber term) const {
+    Occurrences all;
+    for_each_term([&](TermNumber each, const Occurrences& once) {
+      if (each == term) all += once;
+    });
+    return all;
+  }
+
+  std::string_view bytes;
+};
 
 }  // namespace kvorum::search

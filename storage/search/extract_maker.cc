@@ -38,87 +38,39 @@ std::string_view bytes_in(const Number& number) {
   return {reinterpret_cast<const char*>(&number), sizeof(number)};
 }
 
-uint32_t saturated(uint64_t count) {
-  return static_cast<uint32_t>(std::min<uint64_t>(count, UINT32_MAX));
-}
-
 }  // namespace
 
-void TermList::add(std::string_view term, Occurrences occurrences) {
-  uint64_t front = 0;
-  for (size_t i = 0; i < std::min(term.size(), sizeof(front)); ++i)
-    front |= uint64_t{static_cast<uint8_t>(term[i])} << (56 - 8 * i);
-  terms_.push_back({front, static_cast<uint32_t>(texts_.size()), static_cast<uint32_t>(term.size()),
-                    occurrences});
-  texts_ += term;
-  // A long text repeats its words, and must not take memory for each.
-  constexpr size_t kManyTerms = 4096;
-  if (terms_.size() > kManyTerms + 2 * joined_) sort_and_join();
-}
-
-void TermList::sort_and_join() {
-  base::LongLoop loop;
-  std::ranges::sort(terms_, [&](const Term& a, const Term& b) {
-    loop.step();
-    return a.front != b.front ? a.front < b.front : text_of(a) < text_of(b);
-  });
-  joined_ = 0;
-  for (const Term& term : terms_) {
-    Term* const last = joined_ == 0 ? nullptr : &terms_[joined_ - 1];
-    if (last != nullptr && last->front == term.front && text_of(*last) == text_of(term)) {
-      last->occurrences.frequency += term.occurrences.frequency;
-      last->occurrences.fields |= term.occurrences.fields;
-    } else {
-      terms_[joined_++] = term;
-    }
-  }
-  terms_.resize(joined_);
-}
-
-std::string_view TermList::take_cell() {
-  if (terms_.size() > 1) sort_and_join();
-  cell_.clear();
-  std::string value;
-  highest_frequency_ = 0;
-  for (const Term& term : terms_) {
-    highest_frequency_ = std::max(highest_frequency_, term.occurrences.frequency);
-    value.clear();
-    if (term.occurrences.frequency != 0) append_occurrences(term.occurrences, value);
-    storage::append_row({.name = text_of(term), .value = value}, storage::RowTail::kValue, cell_);
-  }
-  terms_.clear();
-  texts_.clear();
-  joined_ = 0;
-  return cell_;
-}
-
 ExtractMaker::Result ExtractMaker::make(const Definition& definition, const IndexedValue& stored,
-                                        const Document& old, size_t room_bytes) {
+                                        const Columns& columns, const Document& old,
+                                        uint32_t old_length, size_t room_bytes) {
   room_bytes_ = room_bytes;
   fits_ = true;
   extract_.clear();
+  missing_.clear();
   failures_.clear();
   value_bytes_ = vector_fields_ = 0;
   text_hash_ = stored.hash_seed;
   add_cell(stored.entry.key());
   for (const Field& field : definition.fields) {
-    if (absl::Status status = add_field(field, stored); !status.ok())
+    if (absl::Status status = add_field(field, stored, columns); !status.ok())
       failures_.push_back({field.number, std::move(status)});
   }
-  add_cell(missing_.take_cell());
+  add_cell(missing_);
   const double expiry_ms = first_expiry_ms(stored.entry);
   add_cell(std::isinf(expiry_ms) ? std::string_view() : bytes_in(expiry_ms));
   Result result;
   if (text_hash_ != stored.hash_seed) {
     add_cell(bytes_in(text_hash_));
     if (Cells old_cells = old.text_cells(); old_cells.next() == bytes_in(text_hash_)) {
-      add_cell(old_cells.next());
-      result.words = old.words;
+      cell_ = old.words().bytes;
+      result.figures.length = old_length;
     } else {
-      result.words = add_words(definition, stored);
+      result.figures.length = add_words(definition, stored, columns.words);
     }
+    add_cell(cell_);
+    result.word_bytes = static_cast<uint32_t>(cell_.size());
   }
-  result.score = score_of_key(definition, stored);
+  result.figures.score = score_of_key(definition, stored);
   result.extract = extract_;
   result.failures = failures_;
   result.vectors = std::span(vectors_).first(vector_fields_);
@@ -126,8 +78,9 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   return result;
 }
 
-absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored) {
-  numbers_.clear();
+absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored,
+                                     const Columns& columns) {
+  cell_.clear();
   sort_cell_.clear();
   const bool is_vector = field.type == FieldType::kVector;
   if (is_vector) {
@@ -142,10 +95,13 @@ absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& sto
       status = add_vector(field, value, stored.entry.type() != storage::ValueType::kHash);
   });
   if (!present.ok()) status = present.status();
-  const std::string_view values = field.type == FieldType::kTag ? terms_.take_cell() : numbers_;
-  add_cell(status.ok() ? values : std::string_view());
+  // Only now, as the tags of a field that fails must not enter the column.
+  if (status.ok() && field.type == FieldType::kTag && !field.no_index)
+    add_tags(field, stored, columns.tags(field));
+  add_cell(status.ok() ? cell_ : std::string_view());
   add_cell(status.ok() ? sort_cell_ : kFailedCell);
-  if (field.index_missing && !(status.ok() && *present)) missing_.add(field.name);
+  if (field.index_missing && !(status.ok() && *present))
+    add_term(field.name, columns.missing_fields, missing_);
   if (status.ok()) return status;
   std::tie(value_bytes_, text_hash_) = before;
   if (is_vector) vectors_[vector_fields_ - 1].clear();
@@ -172,15 +128,8 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
   } else if (field.bit != 0) {
     const uint64_t field_hash = storage::hash_key(field.name, text_hash_);
     text_hash_ = storage::hash_key(value, field_hash);
-  } else if (field.type == FieldType::kTag && !field.no_index) {
-    for_each_tag(value, field.separator, [&](std::string_view tag) {
-      if (tag.empty() && !field.index_empty) return;
-      tag_ = tag;
-      if (!field.case_sensitive) make_lower(tag_);
-      add_term(tag_);
-    });
   }
-  if (number.has_value()) numbers_ += bytes_in(*number);
+  if (number.has_value()) cell_ += bytes_in(*number);
   return absl::OkStatus();
 }
 
@@ -193,22 +142,35 @@ absl::Status ExtractMaker::add_vector(const Field& field, std::string_view value
   return append_vector(field.vector, value, is_json, vectors);
 }
 
-WordCounts ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored) {
+void ExtractMaker::add_tags(const Field& field, const IndexedValue& stored, TermColumn& column) {
+  std::ignore = for_each_value(stored, field, [&](std::string_view value) {
+    for_each_tag(value, field.separator, [&](std::string_view tag) {
+      if (tag.empty() && !field.index_empty) return;
+      tag_ = tag;
+      if (!field.case_sensitive) make_lower(tag_);
+      add_term(tag_, column, cell_);
+    });
+  });
+}
+
+uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored,
+                                 TermColumn& column) {
+  cell_.clear();
   uint64_t length = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0 || std::ranges::contains(failures_, field.number, &Failure::field)) continue;
-    const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
+    const auto weight = static_cast<uint64_t>(std::clamp(field.weight, 1.0, double{kMaxWeight}));
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
-      if (value.empty() && field.index_empty) add_term({}, once);
+      cell_ += bytes_in(value_mark({weight, field.bit}));
+      if (value.empty() && field.index_empty) add_term({}, column, cell_);
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word)) return;
-        add_term(word, once);
-        length += once.frequency;
+        add_term(word, column, cell_);
+        length += weight;
       });
     });
   }
-  add_cell(terms_.take_cell());
-  return {saturated(length), saturated(terms_.highest_frequency())};
+  return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
 }
 
 void ExtractMaker::trim() {
@@ -218,10 +180,15 @@ void ExtractMaker::trim() {
   std::swap(*this, empty);
 }
 
-void ExtractMaker::add_term(std::string_view term, Occurrences occurrences) {
-  // The extract stands for the terms of earlier fields, each of which has at least three bytes.
-  fits_ = fits_ && terms_.needed_bytes() + 16 * extract_.size() <= room_bytes_;
-  if (fits_) terms_.add(term, occurrences);
+// An entry is in the cell, the extract and its copy, and may get a posting. A new term is in the
+// table and two dictionaries, and has a tally for a moment.
+void ExtractMaker::add_term(std::string_view term, TermColumn& column, std::string& cell) {
+  if (!fits_) return;
+  const uint64_t terms_before = column.term_count();
+  cell += bytes_in(column.find_or_add(term));
+  const size_t bytes = 24 + (column.term_count() == terms_before ? 0 : 320 + 5 * term.size());
+  fits_ = bytes <= room_bytes_;
+  room_bytes_ -= std::min(bytes, room_bytes_);
 }
 
 void ExtractMaker::add_cell(std::string_view cell) {

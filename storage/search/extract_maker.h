@@ -9,40 +9,15 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
 #include "storage/search/extract.h"
 #include "storage/search/field_values.h"
+#include "storage/search/term_column.h"
 
 namespace kvorum::search {
-
-// Collects terms, for one cell.
-class TermList {
- public:
-  void add(std::string_view term, Occurrences occurrences = {});
-  // Returns the cell, and forgets the terms. Valid until the next call.
-  std::string_view take_cell();
-  // Of a term in the cell that was taken last.
-  [[nodiscard]] uint64_t highest_frequency() const { return highest_frequency_; }
-  // About what indexing the terms would take, with these buffers.
-  [[nodiscard]] size_t needed_bytes() const { return 160 * terms_.size() + 4 * texts_.size(); }
-
- private:
-  struct Term {
-    uint64_t front = 0;  // its first bytes, which mostly decide the order
-    uint32_t offset = 0, size = 0;
-    Occurrences occurrences;
-  };
-
-  std::string_view text_of(const Term& term) const { return {&texts_[term.offset], term.size}; }
-  void sort_and_join();
-
-  std::string texts_, cell_;
-  std::vector<Term> terms_;
-  size_t joined_ = 0;  // terms after the last sort_and_join()
-  uint64_t highest_frequency_ = 0;
-};
 
 class ExtractMaker {
  public:
@@ -50,38 +25,47 @@ class ExtractMaker {
     size_t field = 0;
     absl::Status cause;
   };
+  // They number the terms, and get those that are new to them.
+  struct Columns {
+    absl::FunctionRef<TermColumn&(const Field&)> tags;
+    TermColumn& words;
+    TermColumn& missing_fields;
+  };
   // Its views are valid until the next call.
   struct Result {
     std::string_view extract;
     std::span<const Failure> failures;
     std::span<const std::string> vectors;  // of each vector field
-    WordCounts words;
-    float score = 1;
+    uint32_t word_bytes = 0;
+    ScoreFigures figures;
     bool fits = true;  // false: it would need more than the room, and the rest means nothing
   };
 
-  // `old`: what the index has of the key so far. Text that is the same is not read again.
-  Result make(const Definition& definition, const IndexedValue& stored, const Document& old,
-              size_t room_bytes);
+  // `old` and `old_length`: what the index has of the key so far. Text that is the same is not read
+  // again.
+  Result make(const Definition& definition, const IndexedValue& stored, const Columns& columns,
+              const Document& old, uint32_t old_length, size_t room_bytes);
   // Frees the buffers if a long value has made them large.
   void trim();
 
  private:
-  absl::Status add_field(const Field& field, const IndexedValue& stored);
+  absl::Status add_field(const Field& field, const IndexedValue& stored, const Columns& columns);
   absl::Status add_value(const Field& field, std::string_view value);
   absl::Status add_vector(const Field& field, std::string_view value, bool is_json);
-  // Adds their cell.
-  WordCounts add_words(const Definition& definition, const IndexedValue& stored);
+  void add_tags(const Field& field, const IndexedValue& stored, TermColumn& column);
+  // Returns the key's length.
+  uint32_t add_words(const Definition& definition, const IndexedValue& stored, TermColumn& column);
   void add_cell(std::string_view cell);
-  void add_term(std::string_view term, Occurrences occurrences = {});
+  void add_term(std::string_view term, TermColumn& column, std::string& cell);
 
-  std::string extract_, numbers_, sort_cell_, tag_;
-  TermList terms_, missing_;
+  std::string extract_, sort_cell_, tag_, missing_;
+  std::string cell_;  // the numbers or terms of the cell that is being made
   std::vector<std::string> vectors_;
   std::vector<Failure> failures_;
   size_t vector_fields_ = 0;  // so far, of this key
   uint64_t text_hash_ = 0;
-  size_t value_bytes_ = 0, room_bytes_ = 0;
+  size_t value_bytes_ = 0;
+  size_t room_bytes_ = 0;  // that is left for further terms
   bool fits_ = true;
 };
 

@@ -17,11 +17,17 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
       hash_seed_(hash_seed),
       stemmer_(std::make_unique<Stemmer>(definition.language)),
       documents_(hash_seed),
-      words_(stemmer_.get()),
+      words_(hash_seed, stemmer_.get()),
+      missing_fields_(hash_seed),
       trees_{&documents_.tree(), &expiries_.tree()} {
-  trees_.append_range(words_.trees());
-  trees_.append_range(missing_fields_.trees());
+  register_column(words_);
+  register_column(missing_fields_);
   add_new_fields();
+}
+
+void Index::register_column(TermColumn& column) {
+  trees_.append_range(column.trees());
+  term_tables_.push_back(&column.table());
 }
 
 void Index::add_new_fields() {
@@ -32,12 +38,14 @@ void Index::add_new_fields() {
   for (const Field& field : definition_.fields | std::views::drop(columns_.size())) {
     Column& column = columns_.emplace_back();
     if (field.type == FieldType::kTag) {
-      trees_.append_range((column.tags = std::make_unique<TermColumn>())->trees());
+      column.tags = std::make_unique<TermColumn>(hash_seed_);
+      register_column(*column.tags);
     } else if (field.type == FieldType::kVector) {
       column.vectors = std::make_unique<VectorColumn>(field.vector);
       vector_columns_.push_back(column.vectors.get());
     } else if (field.type != FieldType::kText) {
-      trees_.push_back(&(column.numbers = std::make_unique<NumberColumn>())->tree());
+      column.numbers = std::make_unique<NumberColumn>(!field.no_index);
+      trees_.push_back(&column.numbers->tree());
     }
   }
 }
@@ -49,26 +57,26 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
   if (!known.has_value() && !stays) return true;
   const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
   for (IndexReader* reader : readers_) reader->document_changes(number, !stays);
-  if (known.has_value()) uncount(documents_[number]);
+  if (known.has_value()) uncount(number);
   if (!stays) {
     replace_rows(number, {});
     documents_.remove(number);
     return true;
   }
   Document& document = documents_[number];
+  const auto tags = [this](const Field& field) -> TermColumn& { return *column(field).tags; };
   const ExtractMaker::Result made =
-      maker.make(definition_, {*entry, hash_seed_}, document, room_bytes);
+      maker.make(definition_, {*entry, hash_seed_}, {tags, words_, missing_fields_}, document,
+                 documents_.figures_of(number).length, room_bytes);
   if (made.fits) {
     replace_rows(number, made);
     documents_.set_extract(number, made.extract);
+    document.word_bytes = made.word_bytes;
   }
-  document.stamp = entry->stamp().hlc;
-  document.words = made.words;
-  document.score = made.score;
+  documents_.set_indexed(number, entry->stamp().hlc, made.figures);
   document.fields = static_cast<uint16_t>(columns_.size());
   document.has_failures = !made.failures.empty();
-  document.state = State::kIndexed;
-  total_length_ += made.words.all;
+  total_length_ += made.figures.length;
   cell_bytes_ += document.size - document.key().size();
   failures_.count += document.has_failures ? 1 : 0;
   for (const ExtractMaker::Failure& failure : made.failures) {
@@ -81,33 +89,42 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
   return made.fits;
 }
 
-void Index::uncount(const Document& document) {
-  total_length_ -= document.words.all;
+void Index::uncount(DocumentNumber number) {
+  const Document& document = documents_[number];
   listed_ -= has_unread_fields(document) ? 1 : 0;
   failures_.count -= document.has_failures ? 1 : 0;
-  if (document.state == State::kIndexed) cell_bytes_ -= document.size - document.key().size();
+  if (document.state != State::kIndexed) return;
+  total_length_ -= documents_.figures_of(number).length;
+  cell_bytes_ -= document.size - document.key().size();
 }
 
 void Index::replace_rows(DocumentNumber number, const ExtractMaker::Result& made) {
   for (size_t i = 0; i < vector_columns_.size(); ++i)
     vector_columns_[i]->replace(number,
                                 made.vectors.empty() ? std::string_view() : made.vectors[i]);
-  const Document& document = documents_[number];
+  Document& document = documents_[number];
+  const auto replace_terms = [number](TermColumn& column, std::string_view from,
+                                      std::string_view to) {
+    if (from != to) column.replace(number, {from}, {to});
+  };
   Cells before = Cells(document.extract()).skip(1), after = Cells(made.extract).skip(1);
   for (size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
     Cells none({});
     Cells& old = i < document.fields ? before : none;
     const std::string_view from = old.next(), to = after.next();
-    if (column.tags != nullptr) column.tags->replace(number, from, to);
-    if (column.numbers != nullptr && !definition_.fields[i].no_index)
-      column.numbers->replace(number, from, to);
+    if (column.tags != nullptr) replace_terms(*column.tags, from, to);
+    if (column.numbers != nullptr) column.numbers->replace(number, from, to);
     column.failures.count -= old.next() == kFailedCell ? 1 : 0;
     column.failures.count += after.next() == kFailedCell ? 1 : 0;
   }
-  missing_fields_.replace(number, before.next(), after.next());
+  replace_terms(missing_fields_, before.next(), after.next());
   expiries_.replace(number, before.next(), after.next());
-  words_.replace(number, before.skip(1).next(), after.skip(1).next());  // after the text's hash
+  const TermCell words = {made.extract.substr(made.extract.size() - made.word_bytes)};
+  if (document.words().bytes == words.bytes) return;
+  const uint64_t highest_frequency = words_.replace(number, document.words(), words);
+  document.highest_frequency =
+      static_cast<uint32_t>(std::min<uint64_t>(highest_frequency, UINT32_MAX));
 }
 
 void Index::visit_expiring_keys(absl::FunctionRef<bool(std::string_view key)> visit) const {
@@ -147,19 +164,27 @@ uint64_t Index::row_count() const {
   return rows;
 }
 
+size_t Index::column_bytes() const {
+  size_t bytes = expiries_.memory_bytes();
+  for (const storage::Tree* tree : std::span(trees_).subspan(1)) bytes += tree->memory_bytes();
+  for (const TermTable* table : term_tables_) bytes += table->memory_bytes();
+  for (const Column& column : columns_)
+    bytes += column.numbers == nullptr ? 0 : column.numbers->memory_bytes();
+  return bytes;
+}
+
 size_t Index::memory_bytes() const {
   constexpr size_t kEmptyBytes = 8 << 10;  // with its stemmer and the usual stop words
+  constexpr size_t kEmptyTableBytes = 1400;
   size_t bytes = kEmptyBytes + columns_.size() * (sizeof(Field) + sizeof(Column)) +
-                 trees_.size() * sizeof(storage::Tree) + documents_.memory_bytes();
-  for (const storage::Tree* tree : trees_) bytes += tree->memory_bytes();
+                 trees_.size() * sizeof(storage::Tree) + term_tables_.size() * kEmptyTableBytes +
+                 documents_.memory_bytes() + trees_.front()->memory_bytes() + column_bytes();
   for (const VectorColumn* column : vector_columns_) bytes += column->memory_bytes();
   return bytes;
 }
 
 Index::Sizes Index::sizes() const {
-  Sizes sizes{.cell_bytes = cell_bytes_};
-  for (const storage::Tree* tree : std::span(trees_).subspan(1))
-    sizes.row_bytes += tree->memory_bytes();
+  Sizes sizes{.cell_bytes = cell_bytes_, .row_bytes = column_bytes()};
   for (const VectorColumn* column : vector_columns_)
     sizes.vector_bytes += column->bytes_of_vectors();
   return sizes;
@@ -187,23 +212,32 @@ bool Index::release() {
   for (VectorColumn* column : vector_columns_) {
     if (column->release(kBlocks)) return true;
   }
-  while (!trees_.empty() && !trees_.back()->release(kBlocks)) trees_.pop_back();
-  return !trees_.empty() || documents_.release(kBlocks);
+  for (TermTable* table : term_tables_) {
+    if (table->release(kBlocks)) return true;
+  }
+  while (trees_.size() > 1 && !trees_.back()->release(kBlocks)) trees_.pop_back();
+  return trees_.size() > 1 || trees_.front()->release(kBlocks) || documents_.release(kBlocks);
 }
 
-// The cursor counts the documents, and then the rows of the trees.
+// The cursor counts the documents, then the tables of terms, and then the rows of the trees.
 uint64_t Index::relocate(uint64_t cursor, storage::Relocation& relocation) {
-  constexpr uint64_t kDocumentsPerStep = 64, kFirstOfTrees = uint64_t{1} << 32;
+  constexpr uint64_t kDocumentsPerStep = 64, kFirstOfTables = uint64_t{1} << 32,
+                     kFirstOfTrees = 2 * kFirstOfTables;
   if (cursor >= kFirstOfTrees) {
     const uint64_t next = storage::Tree::relocate(trees_, cursor - kFirstOfTrees, relocation);
     return next == 0 ? 0 : kFirstOfTrees + next;
+  }
+  if (cursor >= kFirstOfTables) {
+    const size_t table = cursor - kFirstOfTables;
+    if (table >= term_tables_.size()) return kFirstOfTrees;
+    return term_tables_[table]->relocate_some(relocation) ? cursor : cursor + 1;
   }
   const uint64_t end = std::min<uint64_t>(cursor + kDocumentsPerStep, documents_.end());
   for (; cursor < end; ++cursor) {
     Document& document = documents_[static_cast<DocumentNumber>(cursor)];
     if (document.size != 0) relocation.relocate(document.bytes, document.size);
   }
-  return cursor < documents_.end() ? cursor : kFirstOfTrees;
+  return cursor < documents_.end() ? cursor : kFirstOfTables;
 }
 
 }  // namespace kvorum::search

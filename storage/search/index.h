@@ -72,9 +72,6 @@ class Index {
 
   [[nodiscard]] const Definition& definition() const { return definition_; }
   [[nodiscard]] const Documents& documents() const { return documents_; }
-  [[nodiscard]] bool is_indexed(DocumentNumber number) const {
-    return number < documents_.end() && documents_[number].state == Document::State::kIndexed;
-  }
   [[nodiscard]] const TermColumn& words() const { return words_; }
   [[nodiscard]] const TermColumn& missing_fields() const { return missing_fields_; }
   // REQUIRES: the field has that type.
@@ -128,7 +125,10 @@ class Index {
   const Column& column(const Field& field) const { return columns_[field.number]; }
   void replace_rows(DocumentNumber number, const ExtractMaker::Result& made);
   // Takes the document out of the sums.
-  void uncount(const Document& document);
+  void uncount(DocumentNumber number);
+  void register_column(TermColumn& column);
+  // Without the documents and the vectors.
+  size_t column_bytes() const;
 
   const Definition& definition_;
   const uint64_t hash_seed_;
@@ -136,8 +136,10 @@ class Index {
   Documents documents_;
   std::vector<Column> columns_;  // one for each field
   TermColumn words_, missing_fields_;
-  NumberColumn expiries_;
-  std::vector<storage::Tree*> trees_;  // of all the above
+  NumberColumn expiries_{true};
+  // Of all the above.
+  std::vector<storage::Tree*> trees_;
+  std::vector<TermTable*> term_tables_;
   std::vector<VectorColumn*> vector_columns_;
   std::vector<IndexReader*> readers_;
   size_t listed_ = 0;

@@ -30,6 +30,11 @@ class NumberMatcher final : public Matcher {
   uint64_t estimate() const override { return rows_; }
 
   bool mark(DocumentSet& candidates) override {
+    // Reading the column for all documents takes less time than reading so many rows.
+    if (rows_ > context_.index.size() / 8) {
+      candidates.add_all(context_.index.documents().indexed());
+      return true;
+    }
     for (; marked_ < intervals_.size(); ++marked_, resume_.reset()) {
       Interval rest = intervals_[marked_];
       const auto [low, first] = resume_.value_or(std::pair(rest.low, DocumentNumber{0}));
@@ -48,39 +53,40 @@ class NumberMatcher final : public Matcher {
     return true;
   }
 
-  Hits among(const Hits& candidates) override {
-    if (rows_ < candidates.size()) return only_among(listed(), candidates);
-    const size_t field = query_.field->number;
-    Hits hits;
-    for (const Hit& candidate : candidates) {
-      const std::string_view cell =
-          values_in(context_.index.documents()[candidate.document].extract(), field);
-      if (!context_.budget.spend(kStepsPerLookup * (1 + count_numbers(cell)))) break;
-      size_t i = 0;
-      while (i < count_numbers(cell) && !fits(number_at(cell, i))) ++i;
-      if (i < count_numbers(cell)) hits.push_back({candidate.document, 0});
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    context_.budget.spend(documents.size() * intervals_.size());
+    DocumentPage with_several = documents;
+    column_.with_several().keep_members_in(with_several);
+    if (query_.kind == Query::Kind::kNumber) {
+      documents.keep_if([interval = query_.interval, this](DocumentNumber document) {
+        return interval.contains(column_.first_number_of(document));
+      });
+    } else {
+      documents.keep_if(
+          [this](DocumentNumber document) { return fits(column_.first_number_of(document)); });
     }
-    return hits;
+    with_several.erase_all(documents);
+    with_several.keep_if([this](DocumentNumber document) { return any_number_fits(document); });
+    documents.add_all(with_several);
+    set_scores(documents, scores, 0);
   }
 
  private:
-  const Hits& listed() {
-    if (listed_.has_value()) return *listed_;
-    Hits& hits = listed_.emplace();
-    for (const Interval interval : intervals_) {
-      column_.visit(interval, [&](DocumentNumber document, double number) {
-        if (fits(number)) hits.push_back({document, 0});
-        return context_.budget.spend(kStepsPerLookup);
-      });
+  bool any_number_fits(DocumentNumber document) const {
+    const std::string_view cell =
+        values_in(context_.index.documents()[document].extract(), query_.field->number);
+    for (size_t i = 0; i < count_numbers(cell) && context_.budget.spend(kStepsPerLookup); ++i) {
+      if (fits(number_at(cell, i))) return true;
     }
-    sort_and_join(hits, Joining::kBest, context_.budget);
-    return hits;
+    return false;
   }
 
   bool fits(double number) const {
-    if (query_.kind == Query::Kind::kNumber) return query_.interval.contains(number);
-    return storage::distance_m(query_.circle.center, storage::point_of_score(number)) <=
-           query_.circle.radius_m;
+    if (std::ranges::none_of(intervals_, [=](Interval each) { return each.contains(number); }))
+      return false;
+    return query_.kind == Query::Kind::kNumber ||
+           storage::distance_m(query_.circle.center, storage::point_of_score(number)) <=
+               query_.circle.radius_m;
   }
 
   const Query& query_;
@@ -88,7 +94,6 @@ class NumberMatcher final : public Matcher {
   const NumberColumn& column_;
   std::vector<Interval> intervals_;
   uint64_t rows_ = 0;
-  std::optional<Hits> listed_;
   size_t marked_ = 0;                                        // intervals
   std::optional<std::pair<double, DocumentNumber>> resume_;  // the row at which mark() has paused
 };
@@ -101,14 +106,13 @@ class EverythingMatcher final : public Matcher {
 
   uint64_t estimate() const override { return index_.size(); }
   bool mark(DocumentSet& candidates) override {
-    candidates.add_below(index_.documents().end());
+    candidates.add_all(index_.documents().indexed());
     return true;
   }
-  Hits among(const Hits& candidates) override {
-    Hits hits = candidates;
-    for (Hit& hit : hits)
-      hit.score = query_.weight == 0 ? 0 : query_.weight * scorer_.of_word(hit.document, 1);
-    return hits;
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    if (scores == nullptr || query_.weight == 0) return set_scores(documents, scores, 0);
+    documents.for_each(
+        [&](DocumentNumber each) { (*scores)[each] = query_.weight * scorer_.of_word(each, 1); });
   }
 
  private:
@@ -132,12 +136,9 @@ class KeyMatcher final : public Matcher {
     candidates.add_all(documents_);
     return true;
   }
-  Hits among(const Hits& candidates) override {
-    Hits hits;
-    for (const Hit& candidate : candidates) {
-      if (documents_.has(candidate.document)) hits.push_back({candidate.document, 0});
-    }
-    return hits;
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    documents_.keep_members_in(documents);
+    set_scores(documents, scores, 0);
   }
 
  private:

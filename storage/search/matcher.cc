@@ -10,29 +10,6 @@
 namespace kvorum::search {
 namespace {
 
-// Calls visit(Hit&, const Hit*) for each hit, with the other one of its document, or null.
-template <class Visit>
-void pair_up(Hits& hits, const Hits& others, Visit visit) {
-  auto other = others.begin();
-  for (Hit& hit : hits) {
-    while (other != others.end() && other->document < hit.document) ++other;
-    visit(hit, other != others.end() && other->document == hit.document ? &*other : nullptr);
-  }
-}
-
-// Keeps the hits that have another one, or those that have none.
-void keep_by_partner(Hits& hits, const Hits& others, bool wanted) {
-  size_t kept = 0;
-  pair_up(hits, others, [&](const Hit& hit, const Hit* other) {
-    if ((other != nullptr) == wanted) hits[kept++] = hit;
-  });
-  hits.resize(kept);
-}
-
-void add_scores(Hits& hits, const Hits& others) {
-  pair_up(hits, others, [](Hit& hit, const Hit* other) { hit.score += other ? other->score : 0; });
-}
-
 class CompositeMatcher : public Matcher {
  public:
   CompositeMatcher(const Query& query, QueryContext& context) : query_(query), context_(context) {
@@ -44,16 +21,14 @@ class CompositeMatcher : public Matcher {
 
   bool is_of_words() const override { return !word_parts_.empty(); }
   std::span<const Matcher* const> word_parts() const override { return word_parts_; }
-  bool has_word(std::string_view word, const Field& field) const override {
-    context_.budget.spend(children_.size());
-    return std::ranges::any_of(children_,
-                               [&](const auto& child) { return child->has_word(word, field); });
+  void list_words(std::vector<WordInFields>& words) const override {
+    for (const Matcher* part : word_parts_) part->list_words(words);
   }
 
  protected:
-  Hits weighted(Hits hits) const {
-    for (Hit& hit : hits) hit.score *= query_.weight;
-    return hits;
+  void apply_weight(const DocumentPage& documents, PageScores* scores) const {
+    if (scores != nullptr && query_.weight != 1)
+      documents.for_each([&](DocumentNumber each) { (*scores)[each] *= query_.weight; });
   }
 
   const Query& query_;
@@ -75,15 +50,19 @@ class Intersection final : public CompositeMatcher {
   uint64_t estimate() const override { return rarest_first_.front().first; }
   uint64_t effort() const override { return marker_->effort(); }
   bool mark(DocumentSet& candidates) override { return marker_->mark(candidates); }
-  Hits among(const Hits& candidates) override {
-    Hits hits = rarest_first_.front().second->among(candidates);
-    for (size_t i = 1; i < rarest_first_.size() && !hits.empty(); ++i) {
-      Hits fewer = rarest_first_[i].second->among(hits);
-      add_scores(fewer, hits);
-      hits = std::move(fewer);
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    rarest_first_.front().second->keep_matches(documents, scores);
+    const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr);
+    for (size_t i = 1; i < rarest_first_.size() && !documents.empty(); ++i) {
+      rarest_first_[i].second->keep_matches(documents, more.get());
+      add_scores(documents, scores, more.get());
     }
-    if (query_.nearness.matters()) keep_near(hits, word_parts_, query_.nearness, context_);
-    return weighted(std::move(hits));
+    if (query_.nearness.matters() && word_parts_.size() > 1 && !documents.empty()) {
+      if (positions_ == nullptr)
+        positions_ = std::make_unique<WordPositions>(word_parts_, context_);
+      positions_->keep_near(documents, query_.nearness);
+    }
+    apply_weight(documents, scores);
   }
 
  private:
@@ -91,6 +70,7 @@ class Intersection final : public CompositeMatcher {
 
   std::vector<Ranked> rarest_first_;
   Matcher* marker_;
+  std::unique_ptr<WordPositions> positions_;
 };
 
 class Union final : public CompositeMatcher {
@@ -110,17 +90,16 @@ class Union final : public CompositeMatcher {
     }
     return marked_ == children_.size();
   }
-  Hits among(const Hits& candidates) override {
-    const Joining joining = context_.scorer.of_alternatives();
-    Hits hits;
-    for (size_t i = 0; i < children_.size() && context_.budget.spend(); ++i) {
-      const Hits more = children_[i]->among(candidates);
-      hits.insert(hits.end(), more.begin(), more.end());
-      // Many children may find the same documents.
-      if (hits.size() > 4 * candidates.size()) sort_and_join(hits, joining, context_.budget);
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    const DocumentPage candidates = documents;
+    documents.clear();
+    const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr);
+    for (size_t i = 0; i < children_.size() && context_.budget.spend(kStepsPerLookup); ++i) {
+      DocumentPage found = candidates;
+      children_[i]->keep_matches(found, more.get());
+      join_matches(documents, scores, found, more.get(), context_.scorer.of_alternatives());
     }
-    sort_and_join(hits, joining, context_.budget);
-    return weighted(std::move(hits));
+    apply_weight(documents, scores);
   }
 
  private:
@@ -135,22 +114,21 @@ class NotOrOptional final : public CompositeMatcher {
 
   uint64_t estimate() const override { return context_.index.size(); }
   bool mark(DocumentSet& candidates) override {
-    candidates.add_below(context_.index.documents().end());
+    candidates.add_all(context_.index.documents().indexed());
     return true;
   }
-  Hits among(const Hits& candidates) override {
-    const Hits found = children_.front()->among(candidates);
-    Hits hits;
-    for (const Hit& candidate : candidates) hits.push_back({candidate.document, 0});
-    if (query_.kind == Query::Kind::kNot) {
-      keep_by_partner(hits, found, false);
-    } else {
-      add_scores(hits, found);
-    }
-    return weighted(std::move(hits));
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    const bool is_not = query_.kind == Query::Kind::kNot;
+    DocumentPage found = documents;
+    if (is_not || scores != nullptr)
+      children_.front()->keep_matches(found, is_not ? nullptr : scores);
+    DocumentPage others = documents;
+    others.erase_all(found);
+    set_scores(others, scores, 0);
+    if (is_not) documents = others;
+    apply_weight(documents, scores);
   }
   bool is_of_words() const override { return false; }
-  bool has_word(std::string_view, const Field&) const override { return false; }
 };
 
 }  // namespace
@@ -167,32 +145,6 @@ std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context)
     default:
       return make_leaf_matcher(query, context);
   }
-}
-
-Hits only_among(Hits hits, const Hits& candidates) {
-  keep_by_partner(hits, candidates, true);
-  return hits;
-}
-
-// Stable, so that every node adds the scores of a document in the same order.
-void sort_and_join(Hits& hits, Joining joining, QueryBudget& budget) {
-  if (!budget.may_allocate(hits.size() * sizeof(Hit))) return hits.clear();
-  if (!std::ranges::is_sorted(hits, {}, &Hit::document)) {
-    std::ranges::stable_sort(hits, [&](const Hit& a, const Hit& b) {
-      budget.spend();
-      return a.document < b.document;
-    });
-  }
-  size_t kept = 0;
-  for (const Hit& hit : hits) {
-    if (kept == 0 || hits[kept - 1].document != hit.document) {
-      hits[kept++] = hit;
-    } else {
-      double& score = hits[kept - 1].score;
-      score = joining == Joining::kSum ? score + hit.score : std::max(score, hit.score);
-    }
-  }
-  hits.resize(kept);
 }
 
 }  // namespace kvorum::search

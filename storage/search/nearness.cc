@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <cmath>
 #include <span>
-#include <tuple>
 #include <utility>
 #include <vector>
+
+#include "base/prefetch.h"
 
 namespace kvorum::search {
 namespace {
 
-using Position = int64_t;
-// For each part, where it finds its words; rising, and not empty.
-using PositionLists = std::vector<std::span<const Position>>;
+using Position = WordPositions::Position;
+using PositionLists = WordPositions::Lists;
 
 // Between the values of an array. As in Redis, there is none between fields.
 constexpr Position kGapBetweenValues = 100;
@@ -52,54 +52,87 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
          (nearness.slop < 0 || *span - (std::ssize(places) - 1) <= nearness.slop);
 }
 
-// The result points into `positions`, which has a list for each part.
-PositionLists find_positions(DocumentNumber document, WordParts parts, QueryContext& context,
-                             std::vector<std::vector<Position>>& positions) {
-  for (std::vector<Position>& each : positions) each.clear();
-  const Definition& definition = context.index.definition();
-  const IndexedValue stored = context.values.value_of(document);
-  const Document& indexed = context.index.documents()[document];
-  Position position = 0;
-  for (const Field& field : definition.fields) {
-    if (field.bit == 0 || !indexed.has_indexed(field.number)) continue;
-    bool is_first = true;
-    std::ignore = for_each_value(stored, field, [&](std::string_view value) {
-      if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;
-      for_each_word(value, [&](std::string_view word) {
-        if (definition.stop_words.has(word) || !context.budget.spend(4 * parts.size())) return;
-        ++position;
-        for (size_t i = 0; i < parts.size(); ++i) {
-          if (parts[i]->has_word(word, field)) positions[i].push_back(position);
-        }
-      });
-    });
+void prefetch_words(TermCell words) {
+  constexpr size_t kLineBytes = 64, kMostBytes = 8 * kLineBytes;
+  const std::string_view bytes = words.bytes.substr(0, kMostBytes);
+  for (size_t at = 0; at < bytes.size(); at += kLineBytes) base::prefetch(&bytes[at]);
+  if (!bytes.empty()) base::prefetch(&bytes.back());
+}
+
+}  // namespace
+
+WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext& context)
+    : context_(context),
+      empty_term_(context.index.words().find({}).value_or(kFirstValueMark)),
+      positions_(parts.size()) {
+  std::vector<WordInFields> words;
+  for (uint32_t part = 0; part < parts.size(); ++part, words.clear()) {
+    parts[part]->list_words(words);
+    if (!context.budget.may_allocate(2 * words.size() * sizeof(Wanted))) return;
+    for (const WordInFields& word : words) wanted_.push_back({word, part});
   }
-  PositionLists places;
-  for (const std::vector<Position>& each : positions) {
+  std::ranges::sort(wanted_, {}, [](const Wanted& each) { return each.word.term; });
+  for (const Wanted& each : wanted_) may_be_wanted_.set(each.word.term % may_be_wanted_.size());
+  may_be_wanted_.set(empty_term_ % may_be_wanted_.size());
+}
+
+WordPositions::Lists WordPositions::find_in(TermCell words) {
+  for (std::vector<Position>& each : positions_) each.clear();
+  Position shift = 0;  // from the place of an entry to its position
+  uint32_t mark = 0;
+  TextFields field = 0;
+  context_.budget.spend(positions_.size() + words.size() / 4);
+  for (size_t at = 0; at < words.size(); ++at) {
+    const uint32_t entry = words[at];
+    if (entry >= kFirstValueMark) {
+      shift += std::exchange(mark, entry) == entry ? kGapBetweenValues - 2 : -1;
+      field = occurrence_after(mark).fields;
+    } else if (!may_be_wanted_[entry % may_be_wanted_.size()]) [[likely]] {
+      continue;
+    } else if (entry == empty_term_) {
+      --shift;
+    } else {
+      add_position(entry, field, static_cast<Position>(at) + shift);
+    }
+  }
+  Lists places;
+  for (const std::vector<Position>& each : positions_) {
     if (!each.empty()) places.emplace_back(each);
   }
   return places;
 }
 
-}  // namespace
+void WordPositions::add_position(TermNumber term, TextFields field, Position position) {
+  auto wanted = std::ranges::lower_bound(wanted_, term, {},
+                                         [](const Wanted& each) { return each.word.term; });
+  for (; wanted != wanted_.end() && wanted->word.term == term && context_.budget.spend();
+       ++wanted) {
+    std::vector<Position>& found = positions_[wanted->part];
+    if ((wanted->word.fields & field) != 0 && (found.empty() || found.back() != position))
+      found.push_back(position);
+  }
+}
 
-void keep_near(Hits& hits, WordParts parts, Nearness nearness, QueryContext& context) {
-  if (parts.size() < 2) return;
-  std::vector<std::vector<Position>> positions(parts.size());
-  std::erase_if(hits, [&](const Hit& hit) {
-    return !context.budget.spend(positions.size()) ||
-           !is_near(find_positions(hit.document, parts, context, positions), nearness,
-                    context.budget);
+void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
+  constexpr size_t kAhead = 6;
+  // A loop of its own, so that the reads of the documents overlap.
+  absl::InlinedVector<TermCell, 32> cells;
+  documents.for_each(
+      [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
+  size_t next = 0, prefetched = 0;
+  documents.keep_if([&](DocumentNumber) {
+    for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
+      prefetch_words(cells[prefetched]);
+    return context_.budget.spend() && is_near(find_in(cells[next++]), nearness, context_.budget);
   });
 }
 
-double distance_of_words(DocumentNumber document, WordParts parts, QueryContext& context) {
-  if (parts.size() < 2 || !context.budget.spend(parts.size())) return 1;
-  std::vector<std::vector<Position>> positions(parts.size());
-  const PositionLists places = find_positions(document, parts, context, positions);
+double WordPositions::distance_in(DocumentNumber document) {
+  if (positions_.size() < 2 || !context_.budget.spend()) return 1;
+  const Lists places = find_in(context_.index.documents()[document].words());
   double squares = 0;
   for (size_t i = 1; i < places.size(); ++i)
-    squares += std::pow(least_span({places[i - 1], places[i]}, context.budget), 2);
+    squares += std::pow(least_span({places[i - 1], places[i]}, context_.budget), 2);
   return std::max(1.0, std::floor(std::sqrt(squares)));
 }
 

@@ -29,6 +29,17 @@ SortedNumbers sorted_numbers(std::string_view cell) {
 
 void NumberColumn::replace(DocumentNumber document, std::string_view from, std::string_view to) {
   if (from == to) return;
+  if (is_searched_) replace_rows(document, from, to);
+  first_numbers_.set(document, to.empty() ? NAN : number_at(to, 0));
+  count_numbers(to) > 1 ? with_several_.add(document) : with_several_.erase(document);
+  document_count_ += size_t{!to.empty()} - size_t{!from.empty()};
+  if (document_count_ != 0) return;
+  first_numbers_.clear();
+  with_several_ = DocumentSet();
+}
+
+void NumberColumn::replace_rows(DocumentNumber document, std::string_view from,
+                                std::string_view to) {
   std::array<char, 1 + sizeof(document) + sizeof(double)> row = {sizeof(document)};
   storage::store_little_endian(&row[1], document);
   const std::string_view name(&row[1], sizeof(document));

@@ -2,10 +2,13 @@
 #pragma once
 
 #include <array>
+#include <cmath>
 #include <cstdint>
 #include <string_view>
 
 #include "storage/disk/byte_order.h"
+#include "storage/search/document_column.h"
+#include "storage/search/document_set.h"
 #include "storage/search/extract.h"
 #include "storage/values/tree.h"
 
@@ -13,15 +16,25 @@ namespace kvorum::search {
 
 // Both ends belong to it.
 struct Interval {
-  [[nodiscard]] bool contains(double number) const { return number >= low && number <= high; }
+  [[nodiscard]] bool contains(double number) const { return (number >= low) & (number <= high); }
 
   double low = 0, high = 0;
 };
 
 class NumberColumn {
  public:
+  // `is_searched`: false for NOINDEX, which only sorts, and so has no tree.
+  explicit NumberColumn(bool is_searched) : is_searched_(is_searched) {}
+
   // `from` and `to`: the document's cells of numbers.
   void replace(DocumentNumber document, std::string_view from, std::string_view to);
+
+  // NaN if it has none.
+  [[nodiscard]] double first_number_of(DocumentNumber document) const {
+    return first_numbers_[document];
+  }
+  // The documents with further numbers, which are only in their extracts and the tree.
+  [[nodiscard]] const DocumentSet& with_several() const { return with_several_; }
 
   // A document counts once for each of its numbers.
   [[nodiscard]] uint64_t count(Interval interval) const;
@@ -40,8 +53,17 @@ class NumberColumn {
   }
 
   [[nodiscard]] storage::Tree& tree() { return rows_; }
+  [[nodiscard]] size_t memory_bytes() const {
+    return first_numbers_.memory_bytes() + with_several_.memory_bytes();  // without tree()
+  }
 
  private:
+  void replace_rows(DocumentNumber document, std::string_view from, std::string_view to);
+
+  const bool is_searched_;
+  size_t document_count_ = 0;  // with a number
+  DocumentColumn<double> first_numbers_{NAN};
+  DocumentSet with_several_;
   storage::Tree rows_{storage::Elements::Order::kScore, storage::RowTail::kScore, 0};
 };
 

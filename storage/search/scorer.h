@@ -7,12 +7,10 @@
 #include <cstdint>
 
 #include "storage/search/index.h"
+#include "storage/search/page_scores.h"
 #include "storage/search/scoring.h"
 
 namespace kvorum::search {
-
-// What a document gets if it has several scores.
-enum class Joining : uint8_t { kSum, kBest };
 
 class Scorer {
  public:
@@ -34,7 +32,8 @@ class Scorer {
     const auto times = static_cast<double>(frequency);
     if (scoring_ == kBm25) return times / (times + kK1 * (1 + mean_length_) / 2);
     if (!is_okapi()) return times;
-    const double length = mean_length_ == 0 ? 1 : documents_[document].words.all / mean_length_;
+    const double length =
+        mean_length_ == 0 ? 1 : documents_.figures_of(document).length / mean_length_;
     return times * (kK1 + 1) / (times + kK1 * (1 - kB + kB * length));
   }
   // For the parts of a union, and the forms of a word.
@@ -42,15 +41,16 @@ class Scorer {
     return scoring_ == kDisMax ? Joining::kBest : Joining::kSum;
   }
   // `sum`: the score that the matchers have given.
-  [[nodiscard]] double of_document(const Document& document, double sum) const {
+  [[nodiscard]] double of_document(DocumentNumber number, double sum) const {
+    const ScoreFigures document = documents_.figures_of(number);
     const auto per = [&](uint32_t words) { return words == 0 ? 0 : sum * document.score / words; };
     switch (scoring_) {
       case kBm25StdTanh:
         return std::tanh(sum * document.score / 4);
       case kTfIdf:
-        return per(document.words.of_commonest);
+        return per(documents_[number].highest_frequency);
       case kTfIdfDocNorm:
-        return per(document.words.all);
+        return per(document.length);
       case kDisMax:
         return sum;
       case kDocScore:

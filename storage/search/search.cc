@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/prefetch.h"
-#include "storage/search/nearness.h"
 #include "storage/search/vectors/range_matcher.h"
 
 namespace kvorum::search {
@@ -30,18 +29,21 @@ Search::Search(const QueryRequest& request, const Page& page, Index& index,
                const storage::Keyspace& keyspace, QueryBudget& budget)
     : request_(request),
       page_(page),
+      order_(order_of(page, request)),
       index_(&index),
       budget_(budget),
       values_(index.documents(), keyspace),
       context_{
-          index, values_,
+          index,
           request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
           budget, Scorer(request.scoring, index)},
       matcher_(make_matcher(request.query, context_)),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
                budget),
-      ranking_(order_of(page, request), page.offset + page.count, values_, budget) {
+      ranking_(order_, page.offset + page.count, values_, budget) {
   index.add_reader(*this);
+  if (page_.alike_in.has_value() && request.nearest == nullptr)
+    alike_.emplace(*page_.alike_in, index.documents(), values_, budget);
   if (request.nearest == nullptr) return;
   const VectorColumn& column = index.vectors(*request.nearest->field);
   vectors_ = &column.store();
@@ -73,7 +75,7 @@ void Search::document_changes(DocumentNumber document, bool is_removed) {
   if (!budget_.status().ok()) return;
   if (is_still_to_judge(document)) {
     judged_.add(document);
-    if (index_->is_indexed(document)) judge({{document, 0}});
+    if (index_->documents().indexed().has(document)) judge(document);
   }
   if (!ranked_.has(document)) return values_.forget(document);
   // A key that is hidden as expired loses its number without a change of its value.
@@ -96,6 +98,8 @@ Pull Search::advance() {
   while (phase_ != Phase::kSorting) {
     if (budget_.must_pause() || !run_phase()) return Pull::kPause;
   }
+  context_.buffers.clear();
+  contenders_ = Contenders();
   if (budget_.must_pause() || !ranking_.sort()) return Pull::kPause;
   for (; skipped_ < page_.offset && ranking_.size() != 0; ++skipped_) {
     if (budget_.must_pause()) return Pull::kPause;
@@ -125,24 +129,16 @@ bool Search::run_phase() {
   return done;
 }
 
-// Only an indexed document has a vector. So KNN asks the bitmap, which spares a cache miss.
-bool Search::may_match(DocumentNumber document) const {
-  return vectors_ == nullptr ? index_->is_indexed(document) : vectors_->documents().has(document);
-}
-
 bool Search::judge_candidates() {
-  for (Hits portion; candidates_.size() != 0; portion.clear()) {
-    portion.reserve(std::min(candidates_.size(), portion_size_));
-    for (size_t i = std::min(candidates_.size(), portion_size_); i > 0; --i) {
-      const DocumentNumber document = next_candidate_ = *candidates_.first_from(next_candidate_);
-      candidates_.erase(document);
-      budget_.spend();
-      const bool is_new =
-          phase_ == Phase::kUnlinked ? judged_.add(document) : !judged_.has(document);
-      if (is_new) portion.push_back({document, 0});
-    }
-    // A loop of its own, so that the reads of the documents overlap.
-    std::erase_if(portion, [this](const Hit& hit) { return !may_match(hit.document); });
+  while (candidates_.size() != 0) {
+    DocumentPage portion = candidates_.take_first(next_candidate_, portion_size_);
+    next_candidate_ = portion.first_number();
+    judged_.erase_members_from(portion);
+    if (phase_ == Phase::kUnlinked) judged_.add_all(portion);
+    // Only an indexed document has a vector.
+    (vectors_ == nullptr ? index_->documents().indexed() : vectors_->documents())
+        .keep_members_in(portion);
+    budget_.spend(kStepsPerLookup);
     if (!portion.empty()) judge_portion(portion);
     if (budget_.must_pause()) return false;
   }
@@ -151,12 +147,14 @@ bool Search::judge_candidates() {
 }
 
 // It cannot pause within a portion, so the cost of this one decides the size of the next.
-void Search::judge_portion(const Hits& portion) {
-  constexpr size_t kStepsPerPortion = 32'768, kLargestPortion = 256;
-  const size_t before = budget_.spent_steps();
+void Search::judge_portion(DocumentPage& portion) {
+  constexpr size_t kStepsPerPortion = 32'768, kMostGrowth = 4;
+  const size_t before = budget_.spent_steps(), size = portion.size();
   judge(portion);
-  const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / portion.size();
-  portion_size_ = std::clamp<size_t>(kStepsPerPortion / steps_of_each, 1, kLargestPortion);
+  const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / size;
+  portion_size_ =
+      std::clamp<size_t>(kStepsPerPortion / steps_of_each, 1,
+                         std::min<size_t>(kMostGrowth * portion_size_, DocumentPage::kSize));
 }
 
 // Nearer documents displace most of those that a walk meets, so it judges only the final ones. With
@@ -165,7 +163,7 @@ bool Search::walk_graph() {
   const GraphWalk::Outcome outcome = walk_->run(
       [this](DocumentNumber document) {
         if (!judges_while_walking_) return !judged_.has(document);
-        return judged_.add(document) && judge({{document, 0}}) != 0;
+        return judged_.add(document) && judge(document) != 0;
       },
       budget_);
   if (outcome == GraphWalk::Outcome::kPause) return false;
@@ -185,27 +183,96 @@ bool Search::choose_nearest() {
 
 // --- Results.
 
-size_t Search::judge(const Hits& candidates) {
-  const Hits hits = matcher_->among(candidates);
-  if (request_.nearest == nullptr) {
-    total_ += hits.size();
-    for (size_t i = 0; i < hits.size() && ranking_.size() + i < page_.count; ++i)
-      base::prefetch(index_->documents()[hits[i].document].bytes);  // for its key
-    for (size_t i = 0; i < hits.size() && page_.count != 0 && budget_.status().ok(); ++i)
-      rank(result_of(hits[i], NAN), ranking_);
-    return hits.size();
-  }
-  measure_hits(hits, *vectors_, *request_.nearest, budget_, [&](const Hit& hit, double distance) {
-    const Result* const last = nearest_.last_if_full();
-    if (last != nullptr && distance > last->more->distances.front()) return;
-    rank(result_of(hit, distance), nearest_);
-  });
-  return hits.size();
+size_t Search::judge(DocumentNumber candidate) {
+  DocumentPage page = DocumentPage::of_one(candidate);
+  return judge(page);
 }
 
-Result Search::result_of(const Hit& hit, double nearest_distance) {
-  const Document& document = index_->documents()[hit.document];
-  Result result{hit.document, document.stamp, score_of(hit)};
+size_t Search::judge(DocumentPage& candidates) {
+  const bool needs_scores =
+      page_.count != 0 && (page_.with_scores || order_.by == Order::By::kScore);
+  const ScoreBuffers::Borrowed scores(context_.buffers, needs_scores);
+  matcher_->keep_matches(candidates, scores.get());
+  const size_t count = candidates.size();
+  if (!budget_.spend(2 * count)) return 0;
+  if (request_.nearest == nullptr) {
+    total_ += count;
+    if (alike_.has_value()) alike_->keep_first_of_each_kind(candidates);
+    if (page_.count != 0) rank_matches(candidates, scores.get());
+    return count;
+  }
+  measure_documents(candidates, *vectors_, *request_.nearest, budget_,
+                    [&](DocumentNumber document, double distance) {
+                      const Result* const last = nearest_.last_if_full();
+                      if (last != nullptr && distance > last->more->distances.front()) return;
+                      rank(result_of(document, scores.get(), distance), nearest_);
+                    });
+  return count;
+}
+
+uint64_t Search::age_key(storage::Hlc stamp) const {
+  // The keys of these orders leave ties open that are none.
+  if (order_.by == Order::By::kText || order_.by == Order::By::kDistance) return 0;
+  return order_.descending ? ~stamp.value() : stamp.value();
+}
+
+RankKey Search::key_of(const Result& result) const {
+  using enum Order::By;
+  uint64_t value = 0;
+  if (order_.by == kScore) value = RankKey::of_number(result.score, /*descending=*/true);
+  if (order_.by == kNumber) value = RankKey::of_number(result.sort_number, order_.descending);
+  if (order_.by == kText) {
+    const std::optional<std::string>& text = result.more->sort_text;
+    value = text.has_value() ? RankKey::of_text(*text, order_.descending) : RankKey::kWithoutValue;
+  }
+  return {value, age_key(result.stamp)};
+}
+
+void Search::rank_matches(const DocumentPage& matches, PageScores* scores) {
+  using enum Order::By;
+  const Documents& documents = index_->documents();
+  if (scores != nullptr && context_.scorer.divides_by_best()) {
+    matches.for_each([&](DocumentNumber each) {
+      best_score_ = std::max(best_score_, score_before_distance(each, *scores));
+    });
+  }
+  const Result* const last = ranking_.last_if_full();
+  const auto pick = [&](uint64_t wanted, auto value_of) {
+    return contenders_.pick(matches, last == nullptr ? RankKey() : key_of(*last), wanted, value_of,
+                            [&](DocumentNumber each) { return age_key(documents.stamp_of(each)); });
+  };
+  const uint64_t wanted = page_.offset + page_.count;
+  std::span<const Contenders::Contender> contenders;
+  if (order_.by == kScore) {
+    // The distance of the words moves a score towards 0, so then only the best case is known.
+    const bool is_exact = !context_.scorer.divides_by_distance();
+    contenders = pick(is_exact ? wanted : UINT64_MAX, [&](DocumentNumber each) {
+      const double score = score_before_distance(each, *scores);
+      return RankKey::of_number(is_exact ? score : std::max(score, 0.0), /*descending=*/true);
+    });
+  } else if (order_.by == kNumber) {
+    contenders =
+        pick(wanted, [&, &column = index_->numbers(*page_.sort_field)](DocumentNumber each) {
+          return RankKey::of_number(column.first_number_of(each), order_.descending);
+        });
+  } else if (order_.by == kText && page_.sort_field->sortable) {
+    budget_.spend(4 * matches.size());
+    contenders = pick(wanted, [&](DocumentNumber each) {
+      const auto text = sort_text_in(documents[each].extract(), page_.sort_field->number);
+      return text.has_value() ? RankKey::of_text(*text, order_.descending) : RankKey::kWithoutValue;
+    });
+  } else {
+    contenders = pick(wanted, [](DocumentNumber) { return uint64_t{0}; });
+  }
+  for (size_t i = 0; i < contenders.size() && ranking_.size() + i < page_.count; ++i)
+    base::prefetch(documents[contenders[i].document].bytes);  // for its key
+  for (size_t i = 0; i < contenders.size() && budget_.status().ok(); ++i)
+    rank(result_of(contenders[i].document, scores, NAN), ranking_);
+}
+
+Result Search::result_of(DocumentNumber document, PageScores* scores, double nearest_distance) {
+  Result result{document, index_->documents().stamp_of(document),
+                scores == nullptr ? 0 : score_of(document, *scores)};
   const Field* const sort_field = page_.sort_field;
   if (!request_.distances.empty() || (sort_field && sort_field->type != FieldType::kNumeric))
     result.more = std::make_unique<Result::More>();
@@ -213,8 +280,8 @@ Result Search::result_of(const Hit& hit, double nearest_distance) {
     double distance = nearest_distance;
     if (query->is_range()) {
       const VectorStore& store = index_->vectors(*query->field).store();
-      budget_.spend(VectorStore::steps_for(store.vectors_of(hit.document).size()));
-      distance = store.distance(query->vector.data(), hit.document, hit.document);
+      budget_.spend(VectorStore::steps_for(store.vectors_of(document).size()));
+      distance = store.distance(query->vector.data(), document, document);
       if (distance > query->radius) distance = NAN;
     }
     result.more->distances.push_back(distance);
@@ -223,28 +290,30 @@ Result Search::result_of(const Hit& hit, double nearest_distance) {
   return result;
 }
 
-double Search::score_of(const Hit& hit) {
-  const double score = context_.scorer.of_document(index_->documents()[hit.document], hit.score);
-  if (std::isnan(score)) return 0;  // weights have overflowed
+inline double Search::score_before_distance(DocumentNumber document, PageScores& scores) const {
+  const double score = context_.scorer.of_document(document, scores[document]);
+  return std::isnan(score) ? 0 : score;  // weights have overflowed
+}
+
+double Search::score_of(DocumentNumber document, PageScores& scores) {
+  const double score = score_before_distance(document, scores);
   if (!context_.scorer.divides_by_distance()) return score;
-  // The distance takes reading the key's text, and can only lower a positive score.
+  // The distance takes reading the key's words, and can only lower a positive score.
   const Result* const last = ranking_.last_if_full();
-  const bool matters = order_of(page_, request_).by == Order::By::kScore
-                           ? last == nullptr || score < 0 || score >= last->score
-                           : page_.with_scores;
-  return matters ? score / distance_of_words(hit.document, matcher_->word_parts(), context_)
-                 : score;
+  if (order_.by == Order::By::kScore && last != nullptr && score >= 0 && score < last->score)
+    return score;
+  if (!positions_.has_value()) positions_.emplace(matcher_->word_parts(), context_);
+  return score / positions_->distance_in(document);
 }
 
 void Search::find_sort_key(const Field& field, Result& result) {
-  const std::string_view extract = index_->documents()[result.document].extract();
-  const size_t at = field.number;
   budget_.spend(8);
   if (field.type == FieldType::kNumeric) {
-    const std::string_view cell = values_in(extract, at);
-    if (!cell.empty()) result.sort_number = number_at(cell, 0);
+    result.sort_number = index_->numbers(field).first_number_of(result.document);
     return;
   }
+  const std::string_view extract = index_->documents()[result.document].extract();
+  const size_t at = field.number;
   std::optional<std::string>& text = result.more->sort_text;
   if (field.sortable) {
     text = sort_text_in(extract, at);
@@ -274,7 +343,8 @@ void Search::drop(DocumentNumber document) {
 Match Search::match() {
   const bool divides = context_.scorer.divides_by_best() && best_score_ != 0;
   return {values_.value_of(current_->document), current_->score / (divides ? best_score_ : 1),
-          current_->more == nullptr ? std::span<const double>() : current_->more->distances};
+          current_->more == nullptr ? std::span<const double>() : current_->more->distances,
+          alike_.has_value() ? alike_->count_of(current_->document) : 1};
 }
 
 bool Search::release() {

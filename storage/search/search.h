@@ -1,19 +1,23 @@
 // One run of a query. It can pause, and yet gives the matches of the moment when it began.
 //
-// The matchers first *mark* candidates, and then *judge* them in portions. A document that is about
-// to change is judged at once, and its value is kept if it is among the results. So whatever is
-// left to judge has not changed. Belongs to the node's loop.
+// The matchers first *mark* candidates, and then *judge* them in portions of a page. A document
+// that is about to change is judged at once, and its value is kept if it is among the results. So
+// whatever is left to judge has not changed. Belongs to the node's loop.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
+#include "storage/search/alike_matches.h"
+#include "storage/search/contenders.h"
 #include "storage/search/document_set.h"
 #include "storage/search/index.h"
 #include "storage/search/kept_values.h"
 #include "storage/search/match_stream.h"
 #include "storage/search/matcher.h"
+#include "storage/search/nearness.h"
 #include "storage/search/query_request.h"
 #include "storage/search/ranking.h"
 #include "storage/search/vectors/graph_walk.h"
@@ -27,7 +31,9 @@ struct Page {
   std::optional<size_t> sort_distance = {};  // among QueryRequest::distance_names
   bool descending = false;
   uint64_t offset = 0, count = UINT64_MAX;
-  bool with_scores = false;  // if not, those that decide no order omit the distance of words
+  bool with_scores = false;  // if not, only those that decide the order are computed
+  // If given, one match may stand for all that are equal in these fields: see Match::count.
+  std::optional<std::vector<ComparedField>> alike_in = {};
 };
 
 class Search final : public MatchStream, IndexReader {
@@ -64,29 +70,38 @@ class Search final : public MatchStream, IndexReader {
   // Does the rest of the phase, and goes to the next one. False: it has paused.
   bool run_phase();
   bool judge_candidates();
-  [[nodiscard]] bool may_match(DocumentNumber document) const;
-  void judge_portion(const Hits& portion);
+  void judge_portion(DocumentPage& portion);
   bool walk_graph();
   bool choose_nearest();
   // Of the next results.
   void prefetch_values() const;
   [[nodiscard]] bool is_still_to_judge(DocumentNumber document) const;
   // Returns how many pass the query, or the filter of KNN.
-  size_t judge(const Hits& candidates);
-  [[nodiscard]] Result result_of(const Hit& hit, double nearest_distance);
-  [[nodiscard]] double score_of(const Hit& hit);
+  size_t judge(DocumentPage& candidates);
+  size_t judge(DocumentNumber candidate);
+  void rank_matches(const DocumentPage& matches, PageScores* scores);
+  [[nodiscard]] RankKey key_of(const Result& result) const;
+  [[nodiscard]] uint64_t age_key(storage::Hlc stamp) const;
+  // `scores`: from the matchers; null if none is needed.
+  [[nodiscard]] Result result_of(DocumentNumber document, PageScores* scores,
+                                 double nearest_distance);
+  [[nodiscard]] double score_before_distance(DocumentNumber document, PageScores& scores) const;
+  [[nodiscard]] double score_of(DocumentNumber document, PageScores& scores);
   void find_sort_key(const Field& field, Result& result);
   void rank(Result result, Ranking& ranking);
   void drop(DocumentNumber document);
 
   const QueryRequest& request_;
   const Page page_;
+  const Order order_;
   Index* index_;  // null once it has gone
   QueryBudget& budget_;
   KeptValues values_;
   std::optional<Stemmer> other_stemmer_;
   QueryContext context_;
   const std::unique_ptr<Matcher> matcher_;
+  std::optional<WordPositions> positions_;  // for the scorers that need distances
+  std::optional<AlikeMatches> alike_;
   const VectorStore* vectors_ = nullptr;  // of KNN
   std::optional<GraphWalk> walk_;
   bool judges_while_walking_ = false;
@@ -94,9 +109,10 @@ class Search final : public MatchStream, IndexReader {
   Phase phase_ = Phase::kMarking;
   DocumentSet candidates_;  // that are still to be judged
   DocumentNumber next_candidate_ = 0;
-  size_t portion_size_ = 16;
+  size_t portion_size_ = 64;
   DocumentSet judged_;  // before the marking was done
   DocumentSet ranked_;  // those of the two rankings, and current_
+  Contenders contenders_;
   Ranking nearest_, ranking_;
   uint64_t total_ = 0, skipped_ = 0, given_ = 0;
   double best_score_ = 0;  // of all matches

@@ -1,48 +1,21 @@
-// The documents of an index by their terms: the tags of one field, or the words of all. A
-// dictionary gives each term a number. One tree has a *posting* for each term of each document, in
-// the order of these two numbers, so a term that occurs once costs no list of its own.
-// Belongs to the node's loop.
+// The documents of an index by their terms: the tags of one field, or the words of all. A hash
+// table has each term's number and postings, and a sorted dictionary serves patterns. Belongs to
+// the node's loop.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "storage/search/extract.h"
 #include "storage/search/stemmer.h"
+#include "storage/search/term_table.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::search {
-
-using TermNumber = uint32_t;
-
-// Walks the postings of one term by rising document. Valid until the column changes.
-class Postings {
- public:
-  Postings(const storage::Tree& tree, TermNumber term, DocumentNumber first);
-
-  [[nodiscard]] bool at_end() const { return name_.empty(); }
-  // REQUIRES: !at_end(), as for all below.
-  [[nodiscard]] DocumentNumber document() const { return document_; }
-  [[nodiscard]] Occurrences occurrences() const {
-    return load_occurrences(name_.substr(sizeof(TermNumber) + sizeof(DocumentNumber)));
-  }
-  void next();
-  // Goes to the first document that is not below this one.
-  void skip_to(DocumentNumber document);
-
- private:
-  void load();
-
-  const storage::Tree& tree_;
-  const TermNumber term_;
-  storage::Elements::Place place_;
-  std::string_view name_;
-  DocumentNumber document_ = 0;
-};
 
 class TermColumn {
  public:
@@ -50,44 +23,46 @@ class TermColumn {
   using VisitTerm = absl::FunctionRef<bool(std::string_view term, TermNumber number)>;
 
   // With a stemmer, which outlives the column, words are also found by their stems.
-  explicit TermColumn(Stemmer* stemmer = nullptr) : stemmer_(stemmer) {}
+  explicit TermColumn(uint64_t hash_seed, Stemmer* stemmer = nullptr)
+      : stemmer_(stemmer), terms_(hash_seed) {}
 
-  // `from` and `to`: the document's cells of terms.
-  void replace(DocumentNumber document, std::string_view from, std::string_view to);
+  // The next replace() has to give a new term its first posting.
+  TermNumber find_or_add(std::string_view term);
+  // `from` and `to`: the document's cells of terms. Returns the highest frequency in `to`.
+  uint64_t replace(DocumentNumber document, TermCell from, TermCell to);
 
-  // These three visit in the order of the terms.
-  void visit_equal(std::string_view term, VisitTerm visit) const;
-  void visit_with_prefix(std::string_view prefix, VisitTerm visit) const;
+  [[nodiscard]] std::optional<TermNumber> find(std::string_view term) const {
+    return terms_.find(term);
+  }
+  // These two visit in the order of the terms.
+  void visit_from(std::string_view first, VisitTerm visit) const;
   void visit_with_stem(std::string_view stem, VisitTerm visit) const;  // not the stem itself
 
-  [[nodiscard]] Postings postings(TermNumber term, DocumentNumber first = 0) const {
-    return {postings_, term, first};
+  // Empty if no term has this number any more.
+  [[nodiscard]] const PostingList& postings(TermNumber term) const {
+    static constexpr PostingList kNone = {};
+    return term < terms_.end() ? terms_[term].postings : kNone;
   }
-  [[nodiscard]] uint64_t count_documents(TermNumber term) const;
-  [[nodiscard]] uint64_t term_count() const { return dictionary_.size(); }
-  [[nodiscard]] uint64_t posting_count() const { return postings_.size(); }
+  [[nodiscard]] uint64_t term_count() const { return terms_.size(); }
+  [[nodiscard]] uint64_t posting_count() const { return posting_count_; }
 
-  [[nodiscard]] std::array<storage::Tree*, 4> trees() {
-    return {&dictionary_, &postings_, &stems_, &free_numbers_};
-  }
+  // For the owner, who counts, frees and defragments those of all its columns alike.
+  [[nodiscard]] TermTable& table() { return terms_; }
+  [[nodiscard]] std::array<storage::Tree*, 2> trees() { return {&dictionary_, &stems_}; }
 
  private:
   using Order = storage::Elements::Order;
 
-  void add(DocumentNumber document, const storage::Row& term);
-  void remove(DocumentNumber document, const storage::Row& term, const storage::Row* successor);
-  TermNumber add_term(std::string_view term);
-  void remove_term(std::string_view term, TermNumber number);
+  void remove_term(TermNumber number);
   // The name of its row in stems_; empty if it has none.
   std::string stem_row_name(std::string_view word) const;
 
   Stemmer* stemmer_;
+  TermTable terms_;
+  uint64_t posting_count_ = 0;
   storage::Tree dictionary_{Order::kName, storage::RowTail::kScore, 0};  // the score is the number
-  // Names: the two numbers, highest byte first, and the value of the term.
-  storage::Tree postings_{Order::kName, storage::RowTail::kNothing, 0};
   // Names: a stem, a zero byte, and the word. The score is the word's number.
   storage::Tree stems_{Order::kName, storage::RowTail::kScore, 0};
-  storage::Tree free_numbers_{Order::kScore, storage::RowTail::kScore, 0};
 };
 
 }  // namespace kvorum::search

@@ -1,10 +1,14 @@
 #include "storage/search/term_matcher.h"
 
 #include <algorithm>
+#include <array>
+#include <cmath>
 #include <functional>
+#include <span>
 #include <string>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "base/text.h"
 #include "storage/search/limits.h"
 #include "storage/search/term_patterns.h"
@@ -23,43 +27,48 @@ class TermMatcher final : public Matcher {
 
   uint64_t estimate() const override { return postings_; }
   bool mark(DocumentSet& candidates) override;
-  Hits among(const Hits& candidates) override;
+  void keep_matches(DocumentPage& documents, PageScores* scores) override;
 
   bool is_of_words() const override { return query_.kind == Query::Kind::kWord; }
-  bool has_word(std::string_view word, const Field& field) const override {
-    return is_of_words() && std::ranges::any_of(groups_, [&](const Group& group) {
-             return (group.fields & field.bit) != 0 && group.find(word) != nullptr;
-           });
+  void list_words(std::vector<WordInFields>& words) const override {
+    for (const Group& group : groups_) {
+      for (const Term& term : group.terms) words.push_back({group.fields, term.number});
+    }
   }
 
  private:
   struct Term {
-    std::string text;
     TermNumber number = 0;
-    uint64_t documents = 0;
-    // No posting lies between these two, or at the first. It spares most portions a lookup.
+    uint32_t documents = 0;
+    double factor = NAN;  // of its scores; NaN until one is needed
+    // No posting lies between these two, or at the first. It spares most pages a lookup.
     DocumentNumber gap_begin = 0, gap_end = 0;
   };
   struct Group {
-    [[nodiscard]] const Term* find(std::string_view text) const {
-      const auto found = std::ranges::lower_bound(terms, text, std::less<>(), &Term::text);
-      return found != terms.end() && found->text == text ? &*found : nullptr;
-    }
-
     TextFields fields = 0;
-    std::vector<Term> terms = {};  // sorted
+    std::vector<Term> terms = {};  // by number
     uint64_t documents = 0;        // for the idf of all its terms; 0: each has its own
   };
+  // The matches of one group on one page.
+  struct Finding {
+    const DocumentPage& candidates;
+    size_t candidate_count;
+    DocumentPage& found;
+    PageScores* scores;
+  };
 
-  bool add_to_last_group(std::string_view text, TermNumber number);
+  bool add_to_last_group(TermNumber number);
+  void add_exact(std::string_view text);
   void add_pattern(const TermPattern& pattern);
   void add_forms(const std::string& word, TextFields fields);
 
-  // These two add to the hits of the group.
-  void find_by_postings(const Group& group, Term& term, const Hits& candidates, Hits& hits);
-  void find_by_extract(const Group& group, DocumentNumber document, Hits& hits);
-  void add_hit(const Group& group, const Term& term, DocumentNumber document,
-               const Occurrences& occurrences, Hits& hits) const;
+  [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
+  void find(Group& group, const Finding& finding);
+  void find_by_postings(const Group& group, Term& term, const Finding& finding);
+  void find_by_extract(Group& group, DocumentNumber document, const Finding& finding);
+  // For those of the postings that are of candidates. REQUIRES: they are of one block.
+  void add_matches(const Group& group, Term& term, std::span<const Posting> postings,
+                   const Finding& finding);
 
   const Query& query_;
   QueryContext& context_;
@@ -78,35 +87,36 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
               : query.kind == Query::Kind::kTag ? context.index.tags(*query.field)
                                                 : context.index.missing_fields()),
       groups_{{is_of_words() ? query.text_fields : kAllTextFields}} {
-  if (query.kind == Query::Kind::kMissing) add_pattern({.text = query.field->name});
+  if (query.kind == Query::Kind::kMissing) add_exact(query.field->name);
   for (const TermPattern& pattern : query.terms) add_pattern(pattern);
-  if (query.terms.size() > 1) std::ranges::sort(groups_.front().terms, {}, &Term::text);
   if (is_of_words() && query.terms.front().kind == TermPattern::Kind::kStemmed) {
     add_forms(query.terms.front().text,
               query.text_fields & context.index.definition().stemmed_fields);
   }
+  std::erase_if(groups_, [](const Group& group) { return group.terms.empty(); });
+  for (Group& group : groups_) std::ranges::sort(group.terms, {}, &Term::number);
 }
 
-bool TermMatcher::add_to_last_group(std::string_view text, TermNumber number) {
-  const uint64_t documents = column_.count_documents(number);
-  groups_.back().terms.push_back({std::string(text), number, documents});
+bool TermMatcher::add_to_last_group(TermNumber number) {
+  const uint32_t documents = column_.postings(number).size();
+  groups_.back().terms.push_back({number, documents});
   postings_ += documents;
   return context_.budget.spend(kTreeSteps);
 }
 
+void TermMatcher::add_exact(std::string_view text) {
+  if (const std::optional<TermNumber> number = column_.find(text)) add_to_last_group(*number);
+}
+
 void TermMatcher::add_pattern(const TermPattern& pattern) {
   if (pattern.kind == TermPattern::Kind::kExact || pattern.kind == TermPattern::Kind::kStemmed)
-    return column_.visit_equal(pattern.text,
-                               std::bind_front(&TermMatcher::add_to_last_group, this));
-  TermFilter filter(pattern);
-  column_.visit_with_prefix(filter.prefix(), [&](std::string_view text, TermNumber number) {
-    if (!context_.budget.spend()) return false;
-    if (!filter.passes(text, context_.budget)) return true;
+    return add_exact(pattern.text);
+  visit_matching_terms(column_, pattern, context_.budget, [&](TermNumber number) {
     if (++context_.expansions > kMaxExpansions) {
       context_.budget.fail(absl::OutOfRangeError(base::concat(
           "ERR the patterns of a query may match at most ", kMaxExpansions, " words and tags")));
     }
-    return add_to_last_group(text, number);
+    add_to_last_group(number);
   });
 }
 
@@ -115,24 +125,29 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
   const std::string stem(context_.stemmer.stem_of(word));
   if (stem != word) {
     groups_.push_back({fields});
-    add_pattern({.text = stem});
+    add_exact(stem);
   }
   groups_.push_back({fields});
   const uint64_t before = postings_;
-  column_.visit_with_stem(stem, std::bind_front(&TermMatcher::add_to_last_group, this));
+  column_.visit_with_stem(
+      stem, [this](std::string_view, TermNumber number) { return add_to_last_group(number); });
   groups_.back().documents = postings_ - before;
 }
 
 bool TermMatcher::mark(DocumentSet& candidates) {
+  // With so many postings nearly every page has a match, and marking would only read them twice.
+  if (postings_ > context_.index.size() / 32 && !is_worth_reading_extracts(DocumentPage::kSize)) {
+    candidates.add_all(context_.index.documents().indexed());
+    return true;
+  }
   for (; marked_groups_ < groups_.size(); ++marked_groups_, marked_terms_ = 0) {
     const std::vector<Term>& terms = groups_[marked_groups_].terms;
     for (; marked_terms_ < terms.size(); ++marked_terms_, next_to_mark_ = 0) {
-      context_.budget.spend(kTreeSteps);
-      for (Postings each = column_.postings(terms[marked_terms_].number, next_to_mark_);
-           !each.at_end(); each.next()) {
-        candidates.add(each.document());
-        next_to_mark_ = each.document() + 1;
-        context_.budget.spend(2);
+      for (PostingList::Cursor cursor(column_.postings(terms[marked_terms_].number), next_to_mark_);
+           !cursor.at_end(); cursor.skip(cursor.run().size())) {
+        for (const Posting& posting : cursor.run()) candidates.add(posting.document);
+        next_to_mark_ = cursor.run().back().document + 1;
+        context_.budget.spend(kStepsPerLookup + cursor.run().size());
         if (context_.budget.must_pause()) return false;
       }
     }
@@ -140,73 +155,119 @@ bool TermMatcher::mark(DocumentSet& candidates) {
   return true;
 }
 
-Hits TermMatcher::among(const Hits& candidates) {
-  // Reading an extract takes about as long as so many lookups.
-  const size_t lookups_per_extract = is_of_words() ? 16 : 1;
-  Hits hits;
-  for (Group& group : groups_) {
-    Hits found;
-    if (group.terms.size() > lookups_per_extract * candidates.size()) {
-      for (const Hit& candidate : candidates) find_by_extract(group, candidate.document, found);
-    } else {
-      for (Term& term : group.terms) find_by_postings(group, term, candidates, found);
-    }
-    if (group.terms.size() > 1) sort_and_join(found, Joining::kBest, context_.budget);
-    if (hits.empty()) {
-      hits = std::move(found);
-    } else {
-      hits.insert(hits.end(), found.begin(), found.end());
-      sort_and_join(hits, context_.scorer.of_alternatives(), context_.budget);
-    }
-  }
-  return hits;
+// Reading an extract takes about as long as so many lookups of a term's postings.
+bool TermMatcher::is_worth_reading_extracts(size_t candidates) const {
+  const size_t lookups_per_extract = is_of_words() ? 16 : 2;
+  return !groups_.empty() && groups_.front().terms.size() > lookups_per_extract * candidates;
 }
 
-void TermMatcher::find_by_postings(const Group& group, Term& term, const Hits& candidates,
-                                   Hits& hits) {
-  context_.budget.spend();
-  if (candidates.front().document >= term.gap_begin && candidates.back().document < term.gap_end)
+void TermMatcher::keep_matches(DocumentPage& documents, PageScores* scores) {
+  const DocumentPage candidates = documents;
+  const size_t count = candidates.size();
+  documents.clear();
+  if (groups_.empty()) return;
+  find(groups_.front(), {candidates, count, documents, scores});
+  const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr && groups_.size() > 1);
+  for (Group& group : std::span(groups_).subspan(1)) {
+    DocumentPage found(candidates.first_number());
+    find(group, {candidates, count, found, more.get()});
+    join_matches(documents, scores, found, more.get(), context_.scorer.of_alternatives());
+  }
+}
+
+void TermMatcher::find(Group& group, const Finding& finding) {
+  if (&group == &groups_.front() && is_worth_reading_extracts(finding.candidate_count)) {
+    finding.candidates.for_each(
+        [&](DocumentNumber each) { find_by_extract(group, each, finding); });
     return;
-  context_.budget.spend(kTreeSteps);
-  auto candidate = candidates.begin();
-  term.gap_begin = candidate->document;
-  Postings each = column_.postings(term.number, term.gap_begin);
-  while (!each.at_end() && each.document() <= candidates.back().document) {
-    context_.budget.spend(kStepsPerLookup);
-    if (candidate->document < each.document())
-      candidate = std::ranges::lower_bound(candidate, candidates.end(), each.document(), {},
-                                           &Hit::document);
-    if (candidate->document == each.document()) {
-      add_hit(group, term, each.document(), each.occurrences(), hits);
-      term.gap_begin = each.document() + 1;
-      each.next();
-      if (++candidate == candidates.end()) break;
-    } else {
-      each.skip_to(term.gap_begin = candidate->document);
-    }
   }
-  term.gap_end = each.at_end() ? UINT32_MAX : each.document();
+  const DocumentNumber front = finding.candidates.front(), back = finding.candidates.back();
+  for (Term& term : group.terms) {
+    if (!context_.budget.spend()) return;
+    if (front < term.gap_begin || back >= term.gap_end) find_by_postings(group, term, finding);
+  }
 }
 
-void TermMatcher::find_by_extract(const Group& group, DocumentNumber document, Hits& hits) {
+void TermMatcher::find_by_postings(const Group& group, Term& term, const Finding& finding) {
+  // Looking a document up takes as long as reading so many postings.
+  constexpr uint64_t kPostingsPerLookup = 16;
+  const DocumentPage& candidates = finding.candidates;
+  const DocumentNumber front = candidates.front(), back = candidates.back();
+  PostingList::Cursor cursor(column_.postings(term.number), front);
+  const uint64_t expected_postings =
+      uint64_t{term.documents} * (back - front) / context_.index.documents().end();
+  context_.budget.spend(kStepsPerLookup);
+  if (expected_postings > kPostingsPerLookup * finding.candidate_count) {
+    context_.budget.spend(kStepsPerLookup * finding.candidate_count);
+    candidates.for_each([&](DocumentNumber document) {
+      if (!cursor.at_end()) cursor.skip_to(document);
+      if (!cursor.at_end() && cursor.document() == document)
+        add_matches(group, term, cursor.run().first(1), finding);
+    });
+    return;
+  }
+  while (!cursor.at_end() && cursor.document() <= back) {
+    std::span<const Posting> run = cursor.run();
+    if (run.back().document > back) run = run.first(PostingList::count_below(run, back + 1));
+    context_.budget.spend(run.size());
+    add_matches(group, term, run, finding);
+    cursor.skip(run.size());
+  }
+  term.gap_begin = back + 1;
+  term.gap_end = cursor.at_end() ? UINT32_MAX : cursor.document();
+}
+
+void TermMatcher::find_by_extract(Group& group, DocumentNumber document, const Finding& finding) {
   const Document& stored = context_.index.documents()[document];
-  const std::string_view cell = is_of_words() ? stored.text_cells().skip(1).next()
-                                              : values_in(stored.extract(), query_.field->number);
-  for (TermReader each(cell); each.has_term && context_.budget.spend(kStepsPerLookup);
-       each.next()) {
-    if (const Term* term = group.find(each.term.name))
-      add_hit(group, *term, document, load_occurrences(each.term.value), hits);
-  }
+  const TermCell cell =
+      is_of_words() ? stored.words() : TermCell{values_in(stored.extract(), query_.field->number)};
+  if (!context_.budget.spend(kStepsPerLookup * (1 + cell.size()))) return;
+  absl::InlinedVector<Term*, 8> terms;
+  cell.for_each_term([&](TermNumber number, const Occurrences&) {
+    const auto term = std::ranges::lower_bound(group.terms, number, {}, &Term::number);
+    if (term != group.terms.end() && term->number == number) terms.push_back(&*term);
+  });
+  std::ranges::sort(terms);
+  for (Term* term : std::ranges::subrange(terms.begin(), std::ranges::unique(terms).begin()))
+    add_matches(group, *term,
+                PostingList::Cursor(column_.postings(term->number), document).run().first(1),
+                finding);
 }
 
-void TermMatcher::add_hit(const Group& group, const Term& term, DocumentNumber document,
-                          const Occurrences& occurrences, Hits& hits) const {
-  if (!is_of_words()) return hits.push_back({document, 0});
-  if ((occurrences.fields & group.fields) == 0) return;
+void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Posting> postings,
+                              const Finding& finding) {
+  // A loop without a branch, as it is a toss-up whether a document is a candidate.
+  std::array<Posting, PostingList::kBlockPostings + 1> buffer;
+  size_t count = 0;
+  for (const Posting& posting : postings) {
+    buffer[count] = posting;
+    count += finding.candidates.has(posting.document) ? 1 : 0;
+  }
   const Scorer& scorer = context_.scorer;
-  const double rarity = scorer.rarity(group.documents != 0 ? group.documents : term.documents);
-  hits.push_back(
-      {document, query_.weight * rarity * scorer.of_word(document, occurrences.frequency)});
+  if (finding.scores != nullptr && std::isnan(term.factor))
+    term.factor =
+        query_.weight * scorer.rarity(group.documents != 0 ? group.documents : term.documents);
+  const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
+  const auto first_fields = static_cast<uint8_t>(group.fields);
+  for (const Posting& posting : std::span(buffer).first(count)) {
+    const DocumentNumber document = posting.document;
+    uint64_t frequency = posting.frequency;
+    if (are_words && !posting.has_occurrences()) [[unlikely]] {
+      const TermCell words = context_.index.documents()[document].words();
+      if (!context_.budget.spend(kStepsPerLookup + words.size() / 8)) return;
+      const Occurrences occurrences = words.occurrences_of(term.number);
+      if ((occurrences.fields & group.fields) == 0) continue;
+      frequency = occurrences.frequency;
+    } else if (are_words && (posting.fields & first_fields) == 0) {
+      continue;
+    }
+    if (finding.scores != nullptr) {
+      const double score = are_words ? term.factor * scorer.of_word(document, frequency) : 0;
+      double& best = (*finding.scores)[document];
+      best = !has_one_term && finding.found.has(document) ? std::max(best, score) : score;
+    }
+    finding.found.add(document);
+  }
 }
 
 }  // namespace

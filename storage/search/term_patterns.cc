@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <numeric>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "storage/search/unicode.h"
 
@@ -38,46 +41,114 @@ bool matches_wildcard(std::string_view pattern, std::string_view text, QueryBudg
   return pattern.find_first_not_of('*') == std::string_view::npos;
 }
 
+// All terms that match begin so.
+std::string fixed_prefix_of(std::string_view wildcard) {
+  std::string prefix;
+  for (; !wildcard.empty() && wildcard[0] != '*' && wildcard[0] != '?'; wildcard.remove_prefix(1)) {
+    if (wildcard[0] == '\\' && wildcard.size() > 1) wildcard.remove_prefix(1);
+    prefix += wildcard[0];
+  }
+  return prefix;
+}
+
+// A byte that is no UTF-8 counts as a letter, but may also begin a longer letter in the next term.
+bool is_stray_byte(std::string_view letter) {
+  return letter.size() == 1 && static_cast<unsigned char>(letter[0]) >= 0x80;
+}
+
+// Compares terms with a fuzzy word by Levenshtein's distance, a row for each letter of the term.
+class FuzzyWord {
+ public:
+  explicit FuzzyWord(const TermPattern& pattern) : most_edits_(pattern.distance) {
+    for (std::string_view text = pattern.text; !text.empty();
+         text.remove_prefix(letters_.back().size()))
+      letters_.push_back(text.substr(0, first_letter_bytes(text)));
+    row_.resize(letters_.size() + 1);
+    next_row_ = row_;
+    has_stray_byte_ = std::ranges::any_of(letters_, is_stray_byte);
+  }
+
+  bool is_near(std::string_view term, QueryBudget& budget) {
+    next_viable_.clear();
+    std::ranges::iota(row_, 0);
+    bool may_skip = !has_stray_byte_;
+    for (size_t at = 0; at < term.size() && budget.spend(1 + letters_.size() / 8);) {
+      const std::string_view letter = term.substr(at, first_letter_bytes(term.substr(at)));
+      may_skip = may_skip && !is_stray_byte(letter);
+      if (!add_letter(letter)) {
+        if (may_skip) find_next_viable(term.substr(0, at), letter);
+        return false;
+      }
+      at += letter.size();
+    }
+    return !term.empty() && row_.back() <= most_edits_;
+  }
+  // No term between the last one and this text is near. Empty: that is not known.
+  [[nodiscard]] const std::string& next_viable() const { return next_viable_; }
+
+ private:
+  // False, without a change, if no term that goes on with this letter is near.
+  bool add_letter(std::string_view letter) {
+    int least = next_row_[0] = row_[0] + 1;
+    for (size_t i = 1; i < row_.size(); ++i) {
+      const std::string_view own = letters_[i - 1];
+      const int replacing = row_[i - 1] + (own[0] == letter[0] && own == letter ? 0 : 1);
+      next_row_[i] = std::min({replacing, row_[i] + 1, next_row_[i - 1] + 1});
+      least = std::min(least, next_row_[i]);
+    }
+    if (least <= most_edits_) std::swap(row_, next_row_);
+    return least <= most_edits_;
+  }
+
+  // All edits are used up after `beginning`, so only the word's own letters can follow it.
+  void find_next_viable(std::string_view beginning, std::string_view failed_letter) {
+    std::string_view next = "\xff";  // after all letters
+    for (size_t i = 0; i < letters_.size(); ++i) {
+      if (row_[i] <= most_edits_ && letters_[i] > failed_letter) next = std::min(next, letters_[i]);
+    }
+    next_viable_.assign(beginning).append(next);
+  }
+
+  const int most_edits_;
+  std::vector<std::string_view> letters_;
+  bool has_stray_byte_ = false;
+  std::vector<int> row_, next_row_;  // the distances from each beginning of the word
+  std::string next_viable_;
+};
+
+void visit_near_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& budget,
+                      absl::FunctionRef<void(TermNumber)> visit) {
+  // A search from the dictionary's root takes as long as passing over so many terms.
+  constexpr int kTermsPerSearch = 24;
+  FuzzyWord word(pattern);
+  for (bool has_more = true; has_more && budget.spend(kTreeSteps);) {
+    has_more = false;
+    int passed = 0;
+    column.visit_from(std::string(word.next_viable()),
+                      [&](std::string_view term, TermNumber number) {
+                        if (term < word.next_viable()) {
+                          has_more = ++passed == kTermsPerSearch;
+                          return !has_more;
+                        }
+                        passed = 0;
+                        if (word.is_near(term, budget)) visit(number);
+                        return budget.spend();
+                      });
+  }
+}
+
 }  // namespace
 
-TermFilter::TermFilter(const TermPattern& pattern) : pattern_(pattern) {
-  std::string_view text = pattern.text;
-  if (pattern.kind == TermPattern::Kind::kFuzzy) {
-    for (; !text.empty(); text.remove_prefix(letters_.back().size()))
-      letters_.push_back(text.substr(0, first_letter_bytes(text)));
-    return;
-  }
-  for (; !text.empty() && text[0] != '*' && text[0] != '?'; text.remove_prefix(1)) {
-    if (text[0] == '\\' && text.size() > 1) text.remove_prefix(1);
-    prefix_ += text[0];
-  }
-}
-
-bool TermFilter::passes(std::string_view term, QueryBudget& budget) {
-  budget.spend(letters_.size() * std::min(letters_.size(), term.size()) / 8);
-  return pattern_.kind == TermPattern::Kind::kFuzzy ? is_near(term)
-                                                    : matches_wildcard(pattern_.text, term, budget);
-}
-
-// Levenshtein's distance, a row for each letter of the term.
-bool TermFilter::is_near(std::string_view term) {
-  if (term.empty()) return false;
-  distances_.resize(letters_.size() + 1);
-  std::iota(distances_.begin(), distances_.end(), 0);
-  while (!term.empty()) {
-    const std::string_view letter = term.substr(0, first_letter_bytes(term));
-    term.remove_prefix(letter.size());
-    int diagonal = distances_[0]++;
-    int least = distances_[0];
-    for (size_t i = 1; i < distances_.size(); ++i) {
-      const int replacing = diagonal + (letters_[i - 1] == letter ? 0 : 1);
-      diagonal = distances_[i];
-      distances_[i] = std::min({replacing, distances_[i] + 1, distances_[i - 1] + 1});
-      least = std::min(least, distances_[i]);
-    }
-    if (least > pattern_.distance) return false;
-  }
-  return distances_.back() <= pattern_.distance;
+void visit_matching_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& budget,
+                          absl::FunctionRef<void(TermNumber)> visit) {
+  if (pattern.kind == TermPattern::Kind::kFuzzy)
+    return visit_near_terms(column, pattern, budget, visit);
+  const std::string prefix = fixed_prefix_of(pattern.text);
+  column.visit_from(prefix, [&](std::string_view term, TermNumber number) {
+    if (!term.starts_with(prefix)) return false;
+    if (matches_wildcard(pattern.text, term, budget)) visit(number);
+    return budget.spend();
+  });
 }
 
 }  // namespace kvorum::search

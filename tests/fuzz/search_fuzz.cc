@@ -66,7 +66,7 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
   const absl::StatusOr<AggregatePlan> plan = parse_aggregate(arguments, index.definition());
   if (!plan.ok()) return;
   QueryBudget budget(short_patience());
-  Search search(plan->request, {}, index, keyspace, budget);
+  Search search(plan->request, page_for(*plan), index, keyspace, budget);
   Pipeline pipeline(*plan, search, budget, 1);
   while (pipeline.advance() == Pull::kItem)
     pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });

@@ -40,7 +40,7 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
       : QueryJob(node, plan.request.timeout_ms),
         searches_(node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
-        search_(plan_.request, {.with_scores = plan_.with_scores}, index, node.keyspace(), budget_),
+        search_(plan_.request, search::page_for(plan_), index, node.keyspace(), budget_),
         pipeline_(plan_, search_, budget_, task_.host.random()),
         wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {}
 

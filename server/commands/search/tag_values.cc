@@ -16,7 +16,7 @@ void ft_tagvals_command(CommandContext& context) {
   const search::TermColumn& tags = named->index->tags(*field);
   context.reply.set(tags.term_count());
   LongReply room(context);
-  tags.visit_with_prefix({}, [&](std::string_view tag, search::TermNumber) {
+  tags.visit_from({}, [&](std::string_view tag, search::TermNumber) {
     context.reply.bulk(tag);
     return room.make_room();
   });

@@ -46,12 +46,13 @@ Value list_of(Value item) {
 
 class Loader final : public Stage {
  public:
-  Loader(const Steps& steps, MatchStream& matches, QueryBudget& budget)
-      : steps_(steps), matches_(matches), budget_(budget) {}
+  Loader(const Steps& steps, MatchStream& matches, Run& run)
+      : steps_(steps), matches_(matches), run_(run), budget_(run.budget) {}
 
   Pull next(Row& row) override {
     if (const Pull pull = matches_.advance(); pull != Pull::kItem) return pull;
     const Match match = matches_.match();
+    run_.matches_of_row = match.count;
     budget_.spend(steps_.row_size + 8 * steps_.loads.size());
     row.assign(steps_.row_size, Value());
     for (const Load& load : steps_.loads) row[load.slot] = value_of(load, match);
@@ -87,6 +88,7 @@ class Loader final : public Stage {
 
   const Steps& steps_;
   MatchStream& matches_;
+  Run& run_;
   QueryBudget& budget_;
 };
 
@@ -209,7 +211,7 @@ Value Loader::of_json(std::string_view text) {
 }  // namespace
 
 std::unique_ptr<Stage> make_loader(const Steps& steps, MatchStream& matches, Run& run) {
-  return std::make_unique<Loader>(steps, matches, run.budget);
+  return std::make_unique<Loader>(steps, matches, run);
 }
 
 }  // namespace kvorum::search::aggregate

@@ -13,8 +13,12 @@
 #include "storage/search/aggregate/value.h"
 #include "storage/search/match_stream.h"
 #include "storage/search/query_budget.h"
+#include "storage/search/search.h"
 
 namespace kvorum::search {
+
+// Which matches a Pipeline needs for the plan.
+[[nodiscard]] Page page_for(const AggregatePlan& plan);
 
 class Pipeline {
  public:

@@ -13,7 +13,7 @@ Reduction::Gathered& Reduction::gathered() {
 
 bool Reduction::add(const Reducer& reducer, const Row& row, size_t& next_item, Run& run) {
   if (reducer.kind == Reducer::Kind::kCount) {
-    ++count_;
+    count_ += run.matches_of_row;
   } else if (reducer.kind == Reducer::Kind::kFirstValue) {
     add_first(reducer, row[*reducer.input], row);
   } else {

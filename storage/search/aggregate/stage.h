@@ -19,12 +19,14 @@ struct Run {
   void set_total(uint64_t rows) {
     total = rows;
     filtered_out = 0;
+    matches_of_row = 1;
   }
 
   QueryBudget& budget;
   base::RandomNumbers random;
   std::optional<uint64_t> total = {};  // by the last stage that has seen all its input
   uint64_t filtered_out = 0;           // of those rows, or of the matches
+  uint64_t matches_of_row = 1;         // Match::count, up to the first GROUPBY
   // A further owner for each list that would take too long to free at once.
   std::vector<Value> long_lists = {};
 };

@@ -33,13 +33,14 @@ class RangeMatcher final : public Matcher {
     return outcome != GraphWalk::Outcome::kPause;
   }
 
-  Hits among(const Hits& candidates) override {
-    Hits hits;
-    measure_hits(candidates, column_.store(), query_, context_.budget,
-                 [&](const Hit& hit, double distance) {
-                   if (distance <= query_.radius) hits.push_back({hit.document, 0});
-                 });
-    return hits;
+  void keep_matches(DocumentPage& documents, PageScores* scores) override {
+    DocumentPage within(documents.first_number());
+    measure_documents(documents, column_.store(), query_, context_.budget,
+                      [&](DocumentNumber document, double distance) {
+                        if (distance <= query_.radius) within.add(document);
+                      });
+    documents = within;
+    set_scores(documents, scores, 0);
   }
 
  private:

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "absl/container/inlined_vector.h"
 #include "storage/search/matcher.h"
 #include "storage/search/vectors/vector_query.h"
 #include "storage/search/vectors/vector_store.h"
@@ -15,16 +16,18 @@ namespace kvorum::search {
 // One vector is compared in less time than memory takes to answer.
 inline constexpr size_t kVectorsAhead = 3;
 
-// Calls visit(const Hit&, double distance) for those of the hits that have a vector.
+// Calls visit(DocumentNumber, double distance) for those of the documents that have a vector.
 template <class Visit>
-void measure_hits(const Hits& hits, const VectorStore& store, const VectorQuery& query,
-                  QueryBudget& budget, Visit visit) {
-  for (size_t i = 0; i < hits.size(); ++i) {
-    const size_t bytes = store.vectors_of(hits[i].document).size();
+void measure_documents(const DocumentPage& documents, const VectorStore& store,
+                       const VectorQuery& query, QueryBudget& budget, Visit visit) {
+  absl::InlinedVector<DocumentNumber, 64> listed;
+  documents.for_each([&](DocumentNumber each) { listed.push_back(each); });
+  for (size_t i = 0; i < listed.size(); ++i) {
+    const size_t bytes = store.vectors_of(listed[i]).size();
     if (bytes == 0) continue;
     if (!budget.spend(VectorStore::steps_for(bytes))) return;
-    const DocumentNumber next = hits[std::min(i + kVectorsAhead, hits.size() - 1)].document;
-    visit(hits[i], store.distance(query.vector.data(), hits[i].document, next));
+    const DocumentNumber next = listed[std::min(i + kVectorsAhead, listed.size() - 1)];
+    visit(listed[i], store.distance(query.vector.data(), listed[i], next));
   }
 }
 
