@@ -2,10 +2,12 @@
 // match. It grows a page at a time. One thread.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <vector>
 
 #include "storage/search/document_page.h"
+#include "storage/search/paged_array.h"
 
 namespace kvorum::search {
 
@@ -28,6 +30,11 @@ class DocumentColumn {
       values.resize(std::bit_ceil(at + 1), absent_);
     }
     values[at] = value;
+  }
+  // Does nothing unless a page begins there.
+  void relocate_page_at(DocumentNumber number, storage::Relocation& relocation) {
+    if (number % DocumentPage::kSize == 0 && number / DocumentPage::kSize < pages_.size())
+      relocate_vector(pages_[number / DocumentPage::kSize], relocation);
   }
   void clear() { *this = DocumentColumn(absent_); }
 

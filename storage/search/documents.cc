@@ -27,7 +27,7 @@ DocumentNumber Documents::add(std::string_view key) {
   if (number == kNone) {
     number = end();
     CHECK(number != kNone);
-    all_.emplace_back();
+    all_.push_back({});
   } else {
     first_free_ = all_[number].next_free;
   }
@@ -47,7 +47,7 @@ void Documents::remove(DocumentNumber number) {
   all_[number] = {.next_free = std::exchange(first_free_, number)};
   indexed_.erase(number);
   if (size() != 0) return;
-  all_ = std::deque<Document>();
+  all_ = PagedArray<Document>();
   indexed_ = DocumentSet();
   stamps_.clear();
   figures_.clear();
@@ -73,6 +73,14 @@ void Documents::set_extract(DocumentNumber number, std::string_view extract) {
     extract_bytes_ += storage::allocation_bytes(extract.size());
   }
   base::copy_long(document.bytes, extract);
+}
+
+void Documents::relocate(DocumentNumber number, storage::Relocation& relocation) {
+  if (Document& document = all_[number]; document.size != 0)
+    relocation.relocate(document.bytes, document.size);
+  all_.relocate_page_at(number, relocation);
+  stamps_.relocate_page_at(number, relocation);
+  figures_.relocate_page_at(number, relocation);
 }
 
 bool Documents::release(size_t max) {

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string_view>
 
@@ -12,6 +11,7 @@
 #include "storage/search/document_column.h"
 #include "storage/search/document_set.h"
 #include "storage/search/extract.h"
+#include "storage/search/paged_array.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::search {
@@ -76,6 +76,8 @@ class Documents {
 
   // For the owner, who frees and defragments all its trees alike.
   [[nodiscard]] storage::Tree& tree() { return numbers_; }
+  // Its extract, and the pages that begin with it. REQUIRES: number < end().
+  void relocate(DocumentNumber number, storage::Relocation& relocation);
   // Frees up to `max` extracts. True: there are more. Nothing else may be done afterwards.
   bool release(size_t max);
 
@@ -83,7 +85,7 @@ class Documents {
   static constexpr DocumentNumber kNone = UINT32_MAX;
 
   storage::Tree numbers_;  // a key's number is its score
-  std::deque<Document> all_;
+  PagedArray<Document> all_;
   DocumentSet indexed_;
   DocumentColumn<storage::Hlc> stamps_{storage::Hlc{0}};
   DocumentColumn<ScoreFigures> figures_{ScoreFigures()};

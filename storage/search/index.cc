@@ -233,10 +233,13 @@ uint64_t Index::relocate(uint64_t cursor, storage::Relocation& relocation) {
     return term_tables_[table]->relocate_some(relocation) ? cursor : cursor + 1;
   }
   const uint64_t end = std::min<uint64_t>(cursor + kDocumentsPerStep, documents_.end());
-  for (; cursor < end; ++cursor) {
-    Document& document = documents_[static_cast<DocumentNumber>(cursor)];
-    if (document.size != 0) relocation.relocate(document.bytes, document.size);
+  expiries_.relocate_page_at(static_cast<DocumentNumber>(cursor), relocation);
+  for (const Column& column : columns_) {
+    if (column.numbers != nullptr)
+      column.numbers->relocate_page_at(static_cast<DocumentNumber>(cursor), relocation);
   }
+  for (; cursor < end; ++cursor)
+    documents_.relocate(static_cast<DocumentNumber>(cursor), relocation);
   return cursor < documents_.end() ? cursor : kFirstOfTables;
 }
 

@@ -28,6 +28,8 @@ class NumberMatcher final : public Matcher {
   }
 
   uint64_t estimate() const override { return rows_; }
+  // It should rather mark than check another part's candidates, whose numbers lie far apart.
+  uint64_t effort() const override { return rows_ / 2; }
 
   bool mark(DocumentSet& candidates) override {
     // Reading the column for all documents takes less time than reading so many rows.

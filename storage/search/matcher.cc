@@ -45,29 +45,54 @@ class Intersection final : public CompositeMatcher {
     // As in Redis, where the rarest word is next to the second rarest.
     if (!query.nearness.in_order) std::ranges::stable_sort(word_parts_, {}, &Matcher::estimate);
     marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
+    has_only_cheap_parts_ = std::ranges::all_of(query.children, [](const Query& child) {
+      return child.children.empty() && child.kind != Query::Kind::kVector;
+    });
   }
 
   uint64_t estimate() const override { return rarest_first_.front().first; }
   uint64_t effort() const override { return marker_->effort(); }
   bool mark(DocumentSet& candidates) override { return marker_->mark(candidates); }
   void keep_matches(DocumentPage& documents, PageScores* scores) override {
-    rarest_first_.front().second->keep_matches(documents, scores);
-    const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr);
-    for (size_t i = 1; i < rarest_first_.size() && !documents.empty(); ++i) {
-      rarest_first_[i].second->keep_matches(documents, more.get());
-      add_scores(documents, scores, more.get());
-    }
+    // Scores cost more than a second look at the few documents that are left. But the second look
+    // would go through all levels of a deep query, and measure vectors again.
+    const bool scores_later = scores != nullptr && has_only_cheap_parts_;
+    scores == nullptr || scores_later ? filter_by_parts(documents)
+                                      : score_by_parts(documents, *scores);
     if (query_.nearness.matters() && word_parts_.size() > 1 && !documents.empty()) {
       if (positions_ == nullptr)
         positions_ = std::make_unique<WordPositions>(word_parts_, context_);
       positions_->keep_near(documents, query_.nearness);
     }
+    if (scores_later && !documents.empty()) score_by_parts(documents, *scores);
     apply_weight(documents, scores);
   }
 
  private:
   using Ranked = std::pair<uint64_t, Matcher*>;
 
+  void filter_by_parts(DocumentPage& documents) {
+    // If there are no more candidates than its matches, they are those, and it would drop none.
+    const bool marker_comes_last =
+        documents.size() * context_.index.size() <= 2 * marker_->estimate() * DocumentPage::kSize;
+    for (const auto& [estimate, part] : rarest_first_) {
+      if (!documents.empty() && !(marker_comes_last && part == marker_))
+        part->keep_matches(documents, nullptr);
+    }
+    if (!documents.empty() && marker_comes_last) marker_->keep_matches(documents, nullptr);
+  }
+
+  // The order of the sum is the same at all nodes, as it goes by counts.
+  void score_by_parts(DocumentPage& documents, PageScores& scores) {
+    rarest_first_.front().second->keep_matches(documents, &scores);
+    const ScoreBuffers::Borrowed more(context_.buffers, /*is_needed=*/true);
+    for (size_t i = 1; i < rarest_first_.size() && !documents.empty(); ++i) {
+      rarest_first_[i].second->keep_matches(documents, more.get());
+      add_scores(documents, &scores, more.get());
+    }
+  }
+
+  bool has_only_cheap_parts_;
   std::vector<Ranked> rarest_first_;
   Matcher* marker_;
   std::unique_ptr<WordPositions> positions_;

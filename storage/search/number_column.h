@@ -53,6 +53,9 @@ class NumberColumn {
   }
 
   [[nodiscard]] storage::Tree& tree() { return rows_; }
+  void relocate_page_at(DocumentNumber document, storage::Relocation& relocation) {
+    first_numbers_.relocate_page_at(document, relocation);
+  }
   [[nodiscard]] size_t memory_bytes() const {
     return first_numbers_.memory_bytes() + with_several_.memory_bytes();  // without tree()
   }

@@ -34,6 +34,8 @@ class TermColumn {
   [[nodiscard]] std::optional<TermNumber> find(std::string_view term) const {
     return terms_.find(term);
   }
+  // REQUIRES: a document has the term.
+  [[nodiscard]] std::string_view text_of(TermNumber term) const { return terms_[term].view(); }
   // These two visit in the order of the terms.
   void visit_from(std::string_view first, VisitTerm visit) const;
   void visit_with_stem(std::string_view stem, VisitTerm visit) const;  // not the stem itself

@@ -46,7 +46,7 @@ TermNumber TermTable::add(std::string_view text) {
   if (number == kNone) {
     number = static_cast<TermNumber>(terms_.size());
     CHECK(number < kFirstValueMark);
-    terms_.emplace_back();
+    terms_.push_back({});
     add_bucket();
   } else {
     first_free_ = terms_[number].next;
@@ -67,14 +67,14 @@ void TermTable::remove(TermNumber number) {
   *link = std::exchange(term.next, std::exchange(first_free_, number));
   term.text.clear(array_bytes_);
   if (--size_ != 0) return;
-  terms_ = std::deque<Term>();
-  buckets_ = std::deque<TermNumber>();
+  terms_ = PagedArray<Term>();
+  buckets_ = PagedArray<TermNumber>();
   first_free_ = kNone;
 }
 
 bool TermTable::release(size_t max) {
   for (; max > 0 && !terms_.empty(); --max) {
-    Term& term = terms_.back();
+    Term& term = terms_[terms_.size() - 1];
     if (term.postings.size() != 0) {
       term.postings.free_last_block(array_bytes_);
       continue;
@@ -95,7 +95,8 @@ bool TermTable::relocate_some(storage::Relocation& relocation) {
       continue;
     }
     term.text.relocate(relocation);
-    ++relocated_terms_;
+    buckets_.relocate_page_at(relocated_terms_, relocation);
+    terms_.relocate_page_at(relocated_terms_++, relocation);
     relocated_blocks_ = 0;
   }
   if (relocated_terms_ < terms_.size()) return true;

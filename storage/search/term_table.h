@@ -5,11 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string_view>
 
 #include "storage/search/compact_array.h"
+#include "storage/search/paged_array.h"
 #include "storage/search/posting_list.h"
 
 namespace kvorum::search {
@@ -64,8 +64,8 @@ class TermTable {
   void add_bucket();
 
   const uint64_t hash_seed_;
-  std::deque<Term> terms_;
-  std::deque<TermNumber> buckets_;  // the first term of each; as many as terms_
+  PagedArray<Term> terms_;
+  PagedArray<TermNumber> buckets_;  // the first term of each; as many as terms_
   TermNumber first_free_ = kNone;
   size_t size_ = 0, array_bytes_ = 0;
   size_t relocated_terms_ = 0, relocated_blocks_ = 0;

@@ -1,5 +1,8 @@
 #include "tests/simulation/index_checker.h"
 
+#include <string>
+#include <vector>
+
 #include "base/text.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
@@ -7,6 +10,37 @@
 
 namespace kvorum::simulation {
 namespace {
+
+// The cells of an extract with texts in place of the terms' numbers, which depend on the index's
+// history. Then what the columns have of the key.
+std::vector<std::string> spelled_out(const search::Index& index, search::DocumentNumber number) {
+  const search::Documents& documents = index.documents();
+  search::Cells cells(documents[number].extract());
+  std::vector<std::string> texts;
+  const auto add_cell = [&](const search::TermColumn* terms) {
+    const search::TermCell cell = {cells.next()};
+    texts.emplace_back(terms == nullptr ? cell.bytes : "terms");
+    for (size_t i = 0; terms != nullptr && i < cell.size(); ++i) {
+      texts.push_back(cell[i] < search::kFirstValueMark ? std::string(terms->text_of(cell[i]))
+                                                        : base::concat("mark ", cell[i]));
+    }
+  };
+  add_cell(nullptr);
+  for (const search::Field& field : index.definition().fields) {
+    add_cell(field.type == search::FieldType::kTag ? &index.tags(field) : nullptr);
+    add_cell(nullptr);
+    if (field.type == search::FieldType::kNumeric)
+      texts.push_back(std::to_string(index.numbers(field).first_number_of(number)));
+  }
+  add_cell(&index.missing_fields());
+  add_cell(nullptr);
+  add_cell(nullptr);
+  add_cell(&index.words());
+  texts.push_back(base::concat(documents.stamp_of(number).value(), " ",
+                               documents.figures_of(number).length, " ",
+                               documents[number].highest_frequency));
+  return texts;
+}
 
 std::string difference_to_rebuilt(const search::Index& kept, const storage::Keyspace& keyspace) {
   search::Index rebuilt(kept.definition(), keyspace.hash_seed());
@@ -18,8 +52,7 @@ std::string difference_to_rebuilt(const search::Index& kept, const storage::Keys
     const search::Document& wanted = rebuilt.documents()[number];
     const auto found = kept.documents().find(wanted.key());
     if (!found.has_value()) return base::concat("lacks the key ", wanted.key());
-    const search::Document& document = kept.documents()[*found];
-    if (document.extract() != wanted.extract() || document.stamp != wanted.stamp)
+    if (spelled_out(kept, *found) != spelled_out(rebuilt, number))
       return base::concat("has an old value of ", wanted.key());
     for (size_t i = 0; i < kept.vector_columns().size(); ++i) {
       if (kept.vector_columns()[i]->store().vectors_of(*found) !=

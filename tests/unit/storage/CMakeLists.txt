@@ -1,1 +1,1 @@
-kvorum_test(storage_test unit kvorum_storage kvorum_test_support)
+kvorum_test(storage_test unit kvorum_storage kvorum_search kvorum_test_support)
