@@ -24,9 +24,10 @@ constexpr const char* kDrawnCases = R"(
     for i = 1, select('#', ...) do line = line .. '<' .. tostring((select(i, ...))) .. '>' end
     return succeeded and line or 'error'
   end
-  local parts = {'a', 'b', '1', '.', '%a', '%D', '%s', '%p', '%.', '%', '*', '+', '-', '?', '*', '+',
-                 '(', ')', '()', '(a*)', '(.-)', '(%w+)', '%1', '%2', '[ab]', '[^a]', '[a-c1]', '[%d-]',
-                 '[]a]', '[', ']', '^', '$', '%b()', '%baa', '%f[%w]', '%f[^a]', '\200'}
+  local parts = {'a', 'b', '1', '.', '%a', '%D', '%s', '%p', '%.', '%', '*', '+', '-', '?', '*',
+                 '+', '(', ')', '()', '(a*)', '(.-)', '(%w+)', '%1', '%2', '[ab]', '[^a]',
+                 '[a-c1]', '[%d-]', '[]a]', '[', ']', '^', '$', '%b()', '%baa', '%f[%w]', '%f[^a]',
+                 '\200'}
   local letters = {'a', 'a', 'b', 'c', '1', ' ', '.', '(', ')', ']', '-', '\200'}
   local lines = {}
   for i = 1, 2000 do
@@ -35,8 +36,9 @@ constexpr const char* kDrawnCases = R"(
       local at = below(#pattern + 1)
       pattern = pattern:sub(1, at) .. '[' .. ('z'):rep(300) .. ']?' .. pattern:sub(at + 1)
     end
-    lines[i] = pattern .. ' in ' .. subject .. ': ' .. shown(pcall(string.match, subject, pattern)) ..
-               ' ' .. shown(pcall(string.gsub, subject, pattern, '{%1}'))
+    lines[i] = pattern .. ' in ' .. subject .. ': ' ..
+               shown(pcall(string.match, subject, pattern)) .. ' ' ..
+               shown(pcall(string.gsub, subject, pattern, '{%1}'))
   end
   return table.concat(lines, '\n')
 )";
