@@ -103,7 +103,7 @@ class SearchPagesTest : public testing::TestWithParam<uint64_t> {
   ProductQuery draw_leaf() {
     const std::string one = word(), two = word(), tag = kind();
     const int64_t low = random_.between(-210, 200), high = low + random_.around(60);
-    const auto any_word = [](auto fits) {
+    const auto any_word = [](const auto& fits) {
       return [=](const Product& each) {
         return std::ranges::any_of(each.name, fits) || std::ranges::any_of(each.late, fits);
       };
