@@ -1,8 +1,6 @@
 // The global functions, and coroutines.
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
-#include <cstring>
 #include <string_view>
 
 #include "lua/buffer.h"
@@ -154,14 +152,6 @@ int base_tonumber(lua_State* state) {
   if (radix == 10 && lua_type(state, 1) == LUA_TNUMBER) return 1;
   const char* const text = radix == 10 && !lua_isstring(state, 1) ? "" : luaL_checkstring(state, 1);
   luaL_argcheck(state, radix >= 2 && radix <= 36, 2, "base out of range");
-  // For the usual spellings from_chars() has the same result, in a fifth of the time.
-  double number = 0;
-  const char* const last = text + std::strlen(text);
-  if (radix == 10 &&
-      std::from_chars(text, last, number) == std::from_chars_result{last, std::errc()}) {
-    lua_pushnumber(state, number);
-    return 1;
-  }
   char* end = nullptr;
   lua_pushnumber(state, radix == 10 ? std::strtod(text, &end)
                                     : static_cast<double>(std::strtoull(text, &end, radix)));

@@ -1,8 +1,6 @@
 // Joins the rows of every group into one table.
 #include <algorithm>
 #include <array>
-#include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -14,31 +12,18 @@ namespace kvorum::server {
 
 namespace {
 
-constexpr size_t kLongestName = 31;
+constexpr size_t kLongestName = 32;
 
-// A command's name in lower case, padded with zeros; the last byte is its length. Comparing it
-// needs no memcmp(), which matters as each redis.call() looks one up. Only the first 16 bytes are
-// hashed.
-struct NameKey {
-  // REQUIRES: the name is no longer than kLongestName.
-  explicit NameKey(std::string_view name) {
-    for (size_t i = 0; i < name.size(); ++i)
-      words[i / 8] |= uint64_t{static_cast<uint8_t>(base::lower(name[i]))} << (i % 8 * 8);
-    words.back() |= uint64_t{name.size()} << 56;
-  }
-  bool operator==(const NameKey&) const = default;
-  template <class State>
-  friend State AbslHashValue(
-      State state, const NameKey& key) {  // NOLINT(readability-identifier-naming): Abseil's
-    return State::combine(std::move(state), key.words[0], key.words[1]);
-  }
-
-  std::array<uint64_t, 4> words = {};
-};
+// Lower-cases into `buffer`; empty if the name is longer than any command's.
+std::string_view lower(std::string_view name, std::array<char, kLongestName>& buffer) {
+  if (name.size() > buffer.size()) return {};
+  std::transform(name.begin(), name.end(), buffer.begin(), [](char c) { return base::lower(c); });
+  return {buffer.data(), name.size()};
+}
 
 struct Table {
   std::vector<const Command*> sorted;
-  absl::flat_hash_map<NameKey, const Command*> by_name;
+  absl::flat_hash_map<std::string_view, const Command*> by_name;
 
   Table() {
     for (auto rows : {string_commands(),  hash_commands(),        set_commands(),
@@ -51,8 +36,7 @@ struct Table {
                       bloom_commands(),   search_commands()}) {
       for (const Command& row : rows) {
         CHECK(row.name.size() <= kLongestName);
-        CHECK(by_name.emplace(NameKey(row.name), &row).second)
-            << "command listed twice: " << row.name;
+        CHECK(by_name.emplace(row.name, &row).second) << "command listed twice: " << row.name;
         CHECK(row.handler == nullptr || row.kind != CommandKind::kNone) << "no kind: " << row.name;
         for (const Command& each : row.subcommands)
           CHECK(each.kind != CommandKind::kNone) << "no kind: " << each.name;
@@ -72,9 +56,9 @@ const Table& table() {
 }  // namespace
 
 const Command* find_command(std::string_view name) {
-  if (name.size() > kLongestName) return nullptr;
+  std::array<char, kLongestName> buffer;
   const auto& rows = table().by_name;
-  const auto row = rows.find(NameKey(name));
+  const auto row = rows.find(lower(name, buffer));
   return row == rows.end() ? nullptr : row->second;
 }
 

@@ -175,9 +175,8 @@ size_t Index::column_bytes() const {
 
 size_t Index::memory_bytes() const {
   constexpr size_t kEmptyBytes = 8 << 10;  // with its stemmer and the usual stop words
-  constexpr size_t kEmptyTableBytes = 1400;
   size_t bytes = kEmptyBytes + columns_.size() * (sizeof(Field) + sizeof(Column)) +
-                 trees_.size() * sizeof(storage::Tree) + term_tables_.size() * kEmptyTableBytes +
+                 trees_.size() * sizeof(storage::Tree) + term_tables_.size() * sizeof(TermTable) +
                  documents_.memory_bytes() + trees_.front()->memory_bytes() + column_bytes();
   for (const VectorColumn* column : vector_columns_) bytes += column->memory_bytes();
   return bytes;

@@ -28,7 +28,8 @@ class NumberMatcher final : public Matcher {
   }
 
   uint64_t estimate() const override { return rows_; }
-  // It should rather mark than check another part's candidates, whose numbers lie far apart.
+  // Halved, so that a range is preferred for marking: checking a candidate's number misses the
+  // cache.
   uint64_t effort() const override { return rows_ / 2; }
 
   bool mark(DocumentSet& candidates) override {

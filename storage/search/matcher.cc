@@ -54,8 +54,8 @@ class Intersection final : public CompositeMatcher {
   uint64_t effort() const override { return marker_->effort(); }
   bool mark(DocumentSet& candidates) override { return marker_->mark(candidates); }
   void keep_matches(DocumentPage& documents, PageScores* scores) override {
-    // Scores cost more than a second look at the few documents that are left. But the second look
-    // would go through all levels of a deep query, and measure vectors again.
+    // Filtering first, and then scoring only the documents that are left, asks each part twice.
+    // That pays unless a part has parts of its own, or measures vectors.
     const bool scores_later = scores != nullptr && has_only_cheap_parts_;
     scores == nullptr || scores_later ? filter_by_parts(documents)
                                       : score_by_parts(documents, *scores);
@@ -72,7 +72,7 @@ class Intersection final : public CompositeMatcher {
   using Ranked = std::pair<uint64_t, Matcher*>;
 
   void filter_by_parts(DocumentPage& documents) {
-    // If there are no more candidates than its matches, they are those, and it would drop none.
+    // Few candidates mean that the marker has marked just its own matches, and would drop none.
     const bool marker_comes_last =
         documents.size() * context_.index.size() <= 2 * marker_->estimate() * DocumentPage::kSize;
     for (const auto& [estimate, part] : rarest_first_) {

@@ -98,8 +98,6 @@ Pull Search::advance() {
   while (phase_ != Phase::kSorting) {
     if (budget_.must_pause() || !run_phase()) return Pull::kPause;
   }
-  context_.buffers.clear();
-  contenders_ = Contenders();
   if (budget_.must_pause() || !ranking_.sort()) return Pull::kPause;
   for (; skipped_ < page_.offset && ranking_.size() != 0; ++skipped_) {
     if (budget_.must_pause()) return Pull::kPause;
@@ -126,6 +124,10 @@ bool Search::run_phase() {
                     : phase_ == Phase::kChoosing ? choose_nearest()
                                                  : judge_candidates();
   if (done) phase_ = static_cast<Phase>(static_cast<int>(phase_) + 1);
+  if (phase_ == Phase::kSorting) {  // a cursor may now wait long, and judges no more
+    context_.buffers.clear();
+    contenders_ = Contenders();
+  }
   return done;
 }
 
@@ -211,7 +213,7 @@ size_t Search::judge(DocumentPage& candidates) {
 }
 
 uint64_t Search::age_key(storage::Hlc stamp) const {
-  // The keys of these orders leave ties open that are none.
+  // In these orders, equal RankKey values need not be a tie, so age must not decide between them.
   if (order_.by == Order::By::kText || order_.by == Order::By::kDistance) return 0;
   return order_.descending ? ~stamp.value() : stamp.value();
 }

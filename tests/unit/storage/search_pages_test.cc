@@ -7,9 +7,11 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -256,6 +258,27 @@ TEST_P(SearchPagesTest, AFacetCountsTheMatchesAtTheStart) {
     });
     ASSERT_EQ(found, expected) << query.text;
   }
+}
+
+TEST_P(SearchPagesTest, AFacetPullsOneMatchForEachGroupAndLosesNoneOfManyGroups) {
+  // How many matches it pulls, and for how many they stand.
+  const auto pull_for = [this](std::string_view options) {
+    const ProductQuery all = {"*", nullptr};
+    const AggregatePlan plan = *parse_aggregate(arguments_of(all, options), definition_);
+    Search search(plan.request, page_for(plan), index_, keyspace_, budget_);
+    std::pair<uint64_t, uint64_t> sums;
+    pull_all(search, /*changes=*/false, [&] {
+      ++sums.first;
+      sums.second += search.match().count;
+    });
+    return sums;
+  };
+  std::set<std::string> kinds;
+  for (const auto& [key, product] : products_) kinds.insert(product.kind);
+  EXPECT_EQ(pull_for("GROUPBY 1 @kind REDUCE COUNT 0"), std::pair(uint64_t{kinds.size()}, kKeys));
+  const auto [pulled, counted] = pull_for("GROUPBY 3 @kind @name @late REDUCE COUNT 0");
+  EXPECT_GT(pulled, 8192u) << "more groups than AlikeMatches keeps";
+  EXPECT_EQ(counted, kKeys);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SearchPagesTest, testing::Values(1, 2));
