@@ -289,10 +289,12 @@ absl::Status WalWriter::write(std::span<const std::string_view> frames) {
   uint64_t size = 0;
   for (const std::string_view frame : frames) size += frame.size();
   CHECK(size % kFrameUnitBytes == 0);
-  absl::InlinedVector<std::string_view, 8> pieces(frames.begin(), frames.end());
-  if (const uint64_t zeros = zeros_to_sector_end(size); zeros != 0)
-    pieces.emplace_back(kZeros.data(), zeros);
-  absl::Status status = file_->write_at(end_, pieces);
+  absl::InlinedVector<std::string_view, 8> padded;
+  if (const uint64_t zeros = zeros_to_sector_end(size); zeros != 0) {
+    padded.assign(frames.begin(), frames.end());
+    padded.emplace_back(kZeros.data(), zeros);
+  }
+  absl::Status status = file_->write_at(end_, padded.empty() ? frames : padded);
   if (status.ok()) {
     end_ += size;
     return grow_ahead(size);
