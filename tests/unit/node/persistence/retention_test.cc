@@ -45,6 +45,24 @@ TEST_F(RetentionTest, KeepsALogFromItsBeginningUntilASnapshotIsOldEnough) {
   EXPECT_GT(node->log().wal().oldest_lsn(), storage::Lsn{1}) << "the first one is old enough now";
 }
 
+TEST_F(RetentionTest, ALargeDiskKeepsExtraSpareSegmentsWithFsyncEverysec) {
+  constexpr uint64_t kSparesOnAnyDisk = 4;
+  set_option("fsync", "everysec");
+  set_option("snapshot-interval", "0");
+  set_option("segment-size", "1mb");
+  restart();
+  for (int i = 0; i < 24; ++i) {
+    run({"SET", "k", std::string(600'000, 'x')});
+    advance_ms(1100);  // the log is synced, and the free space measured
+    tick();
+    settle();
+  }
+  ASSERT_TRUE(node->persistence().start_snapshot().ok());
+  finish_snapshot();
+  settle();
+  EXPECT_GT(node->log().wal().stats().spares, kSparesOnAnyDisk);
+}
+
 class KeptMomentTest : public NodeFixture {
  protected:
   KeptMomentTest() {

@@ -21,7 +21,7 @@ class SmallDiskWithHistory : public NodeFixture {
     set_option("snapshot-interval", "0");
     set_option("segment-size", "1mb");
     set_option("write-dump", "no");
-    set_option("fsync", "everysec");  // keeps few spare segments
+    set_option("fsync", "everysec");
     host.disk.set_capacity(kLargeDisk);
     restart();
     for (int key = 0; key < 200; ++key) run({"SET", std::to_string(key), std::string(50'000, 'v')});
