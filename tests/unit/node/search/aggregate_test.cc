@@ -3,6 +3,7 @@
 #include <random>
 #include <set>
 
+#include "storage/search/aggregate/pipeline.h"
 #include "tests/unit/node/search/search_fixture.h"
 
 namespace kvorum::server {
@@ -277,6 +278,28 @@ FT.AGGREGATE j * GROUPBY 0 REDUCE TOLIST 1 @t AS all -> *2 :1 *2 all *2 red stee
 FT.DROPINDEX j -> +OK)");
     }
   }
+}
+
+// The reply is the same either way, so this looks at the first stage's row.
+TEST_F(Aggregates, TheTagsOfAnArrayAreListedOnlyIfAStepReadsThem) {
+  check(R"(FT.CREATE j ON JSON SCHEMA $.t AS t TAG -> +OK
+JSON.SET d1 $ {"t":["a","b","c"]} -> +OK
+FT.AGGREGATE j * LOAD 1 @t -> *2 :1 *2 t ["a","b","c"])");
+  const search::NamedIndex* const named = node->index_upkeep().open("j");
+  ASSERT_NE(named, nullptr);
+  const auto loaded_items = [&](std::string_view arguments) {
+    const search::AggregatePlan plan =
+        search::parse_aggregate(base::split(arguments, " "), *named->definition).value();
+    search::QueryBudget budget([](size_t) { return absl::OkStatus(); });
+    search::Search matches(plan.request, {}, *named->index, node->keyspace(), budget);
+    search::aggregate::Run state{budget, base::RandomNumbers(1)};
+    search::aggregate::Row row;
+    EXPECT_EQ(make_loader(plan.steps, matches, state)->next(row), search::Pull::kItem);
+    return items_of(row.at(plan.steps.loads.at(0).slot)).size();
+  };
+  EXPECT_EQ(loaded_items("* LOAD 1 @t"), 1u);
+  EXPECT_EQ(loaded_items("* LOAD 1 @t APPLY 1 AS one"), 1u);
+  EXPECT_EQ(loaded_items("* LOAD 1 @t APPLY split(@t) AS u"), 3u);
 }
 
 TEST_F(Aggregates, TagsThatAreBooleansOrLoadedByTheirPathAreCountedAlike) {
