@@ -59,19 +59,16 @@ Connection::Connection(const Endpoint& endpoint, int epoll_fd)
   const int on = 1;
   setsockopt(socket_fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   if (endpoint.tls) tls_ = std::make_unique<TlsSession>(socket_fd_, name_);
-  if (!endpoint.consistency.empty()) ask_for(endpoint.consistency);
   watch(EPOLL_CTL_ADD, false);
+  if (!endpoint.consistency.empty()) set_up("CLIENT CONSISTENCY " + endpoint.consistency);
 }
 
-void Connection::ask_for(const std::string& consistency) {
-  const std::string command = "CLIENT CONSISTENCY " + consistency + "\r\n";
-  std::array<char, 5> answer{};
-  const auto bytes = static_cast<ssize_t>(command.size());
-  const bool said = send(socket_fd_, command.data(), command.size(), MSG_NOSIGNAL) == bytes;
-  const bool heard = said && recv(socket_fd_, answer.data(), answer.size(), MSG_WAITALL) == 5;
-  if (!heard || std::string_view(answer.data(), 3) != "+OK") {
-    fail(name_ + " does not take CLIENT CONSISTENCY " + consistency);
+void Connection::set_up(const std::string& command) {
+  output_ += command + "\r\n";
+  flush();
+  while (read_replies(0).replies == 0) {
   }
+  if (!first_error().empty()) fail(name_ + " does not take " + command + ": " + first_error());
 }
 
 void Connection::subscribe() {
@@ -116,16 +113,21 @@ void Connection::flush() {
   }
 }
 
-ReplyCounts Connection::receive() {
+ReplyCounts Connection::read_replies(int recv_flags) {
   static std::array<char, kReadBytes> buffer;
-  const ssize_t n = recv(socket_fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
+  const ssize_t n = recv(socket_fd_, buffer.data(), buffer.size(), recv_flags);
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return {};
   if (n < 0) fail("receiving from " + name_ + ": " + std::strerror(errno));
   if (n == 0) fail(name_ + " closed a connection");
   const std::string_view received(buffer.data(), static_cast<size_t>(n));
-  ReplyCounts counts = scanner_.feed(tls_ != nullptr ? tls_->decrypt(received) : received);
-  if (waits_for_replicas_) counts.replies = finish_batches(counts.replies);
+  const ReplyCounts counts = scanner_.feed(tls_ != nullptr ? tls_->decrypt(received) : received);
   if (scanner_.malformed()) fail(name_ + " sent something that is no reply");
+  return counts;
+}
+
+ReplyCounts Connection::receive() {
+  ReplyCounts counts = read_replies(MSG_DONTWAIT);
+  if (waits_for_replicas_) counts.replies = finish_batches(counts.replies);
   if (!subscribed_ && counts.replies > awaited())
     fail(name_ + " sent more replies than it got requests");
   return counts;

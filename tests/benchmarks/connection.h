@@ -30,6 +30,10 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
+  // Sends an inline command, and blocks until its reply, which must be no error. REQUIRES: no
+  // request has been written.
+  void set_up(const std::string& command);
+
   std::string& output() { return output_; }
 
   // The request's latency counts from `start_ns`.
@@ -54,7 +58,7 @@ class Connection {
   const std::string& first_error() const { return scanner_.first_error(); }
 
  private:
-  void ask_for(const std::string& consistency);
+  ReplyCounts read_replies(int recv_flags);
   void watch(int operation, bool writable);
   uint64_t finish_batches(uint64_t replies);
 

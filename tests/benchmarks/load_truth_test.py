@@ -96,6 +96,19 @@ class LoadTruth(unittest.TestCase):
             self.assertEqual(target["unanswered"], 0)
             self.assertEqual(client.command("GET", "n:" + "0" * 14), "100")
 
+    def test_each_connection_is_set_up_and_invalidations_are_no_replies(self) -> None:
+        target, = Load(self.workspace, PROGRAM, [self.server], command="SET k v ; GET k",
+                       on_connect="HELLO 3 ; CLIENT TRACKING ON BCAST", connections=3, pipeline=2,
+                       requests=600, slice_ms=0).results()
+        self.assertEqual((target["requests"], target["nils"]), (600, 0))
+        with contextlib.closing(self.server.client()) as client:
+            self.assertIn("calls=3,", client.info("commandstats")["cmdstat_client|tracking"])
+
+    def test_a_refused_set_up_command_ends_the_load(self) -> None:
+        load = Load(self.workspace, PROGRAM, [self.server], on_connect="PING ; HELLO 9")
+        with self.assertRaisesRegex(BenchError, "the load failed"):
+            load.results()
+
     def test_absent_keys_show_as_nils_and_errors_end_the_measurement(self):
         absent = Load(self.workspace, PROGRAM, [self.server], workload="get", slice_ms=20)
         target = absent.results()[0]

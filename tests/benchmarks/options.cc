@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <string_view>
 
 namespace kvorum::load {
@@ -22,6 +23,8 @@ constexpr std::string_view kUsage =
     "      with the same number\n"
     "  --subscribers N to 'channel'; a slice lasts until each has a message for each request\n"
     "  --inline 'WORD ...' instead of a workload: this line, in the inline protocol\n"
+    "  --on-connect 'WORD ... ; WORD ...': sent first by each connection, except subscribers.\n"
+    "      After HELLO 3, pushes are read but not counted\n"
     "  --keys N  --key-prefix TEXT  --key-size BYTES  --value-size BYTES  --mset-keys N\n"
     "  --connections N  --pipeline N  --rate REQUESTS_PER_SECOND (0: closed loop)\n"
     "  --arrivals regular|random: the gaps between the requests of --rate\n"
@@ -75,9 +78,6 @@ void check(const Options& options) {
     refuse("--connections and --pipeline must be at least 1");
   }
   if (options.rate != 0 && options.pipeline != 1) refuse("--rate sends one request at a time");
-  for (const Endpoint& target : options.targets) {
-    if (target.tls && !target.consistency.empty()) refuse("--consistency needs --transport tcp");
-  }
   if (options.keys == 0 || options.mset_keys == 0) refuse("no keys");
   if (options.slice_ms == 0 && options.requests == 0) refuse("the run would not end");
   const size_t digits = std::to_string(options.keys - 1).size();
@@ -139,6 +139,9 @@ Options parse_options(int argc, char** argv) {
       options.workload = flag == "--inline" ? Workload::kInline : Workload::kCommand;
       options.workload_name = "command";
       options.command = value;
+    } else if (flag == "--on-connect") {
+      options.on_connect = std::views::split(value, std::string_view(" ; ")) |
+                           std::ranges::to<std::vector<std::string>>();
     } else if (flag == "--key-prefix") {
       options.key_prefix = value;
     } else if (flag == "--arrivals") {

@@ -33,6 +33,7 @@ struct Options {
   std::string workload_name = "get";
   std::string command;  // of Workload::kCommand and kInline
   uint64_t connections = 50;
+  std::vector<std::string> on_connect;  // inline commands that each of them sends first
   // Further connections, subscribed to "channel". Each request has to publish one message there.
   uint64_t subscribers = 0;
   uint64_t pipeline = 1;

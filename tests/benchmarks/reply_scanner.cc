@@ -4,6 +4,14 @@
 #include <charconv>
 
 namespace kvorum::load {
+namespace {
+
+constexpr std::string_view kTypes = "+-:$*>_%~=,#(";
+
+bool is_string(char type) { return type == '$' || type == '='; }
+bool is_aggregate(char type) { return type == '*' || type == '>' || type == '%' || type == '~'; }
+
+}  // namespace
 
 ReplyCounts ReplyScanner::feed(std::string_view bytes) {
   ReplyCounts counts;
@@ -14,8 +22,8 @@ ReplyCounts ReplyScanner::feed(std::string_view bytes) {
         used = skip_short_strings(bytes, counts);
         if (used != 0) break;
         type_ = bytes.front();
-        state_ = std::string_view("+-:$*").find(type_) == std::string_view::npos ? State::kMalformed
-                                                                                 : State::kLine;
+        state_ = kTypes.contains(type_) ? State::kLine : State::kMalformed;
+        in_push_ |= type_ == '>';
         used = 1;
         break;
       case State::kLine:
@@ -56,23 +64,25 @@ void ReplyScanner::finish_line(ReplyCounts& counts) {
   }
   line_.pop_back();
   state_ = State::kType;
-  if (type_ == '$' || type_ == '*') {
+  if (is_string(type_) || is_aggregate(type_)) {
     int64_t length = 0;
     const auto [end, error] = std::from_chars(line_.data(), line_.data() + line_.size(), length);
     if (error != std::errc() || end != line_.data() + line_.size() || length < -1) {
       state_ = State::kMalformed;
       return;
     }
-    if (type_ == '$' && length >= 0) {
+    if (is_string(type_) && length >= 0) {
       body_bytes_left_ = static_cast<size_t>(length) + 2;
       state_ = State::kBulkBody;
       return;
     }
     if (length > 0) {
-      values_left_ += static_cast<uint64_t>(length);
-    } else {
+      values_left_ += static_cast<uint64_t>(length) * (type_ == '%' ? 2 : 1);
+    } else if (!in_push_) {
       ++counts.nils;
     }
+  } else if (type_ == '_' && !in_push_) {
+    ++counts.nils;
   } else if (type_ == '-') {
     ++counts.errors;
     if (first_error_.empty()) first_error_ = line_;
@@ -82,7 +92,8 @@ void ReplyScanner::finish_line(ReplyCounts& counts) {
 
 void ReplyScanner::finish_value(ReplyCounts& counts) {
   if (--values_left_ != 0) return;
-  ++counts.replies;
+  if (!in_push_) ++counts.replies;
+  in_push_ = false;
   values_left_ = 1;
 }
 

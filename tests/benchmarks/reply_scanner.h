@@ -12,9 +12,8 @@ struct ReplyCounts {
   uint64_t nils = 0;  // inside arrays too; empty arrays count
 };
 
-// Counts RESP2 replies in a byte stream cut anywhere. Knows the replies the workloads can get:
-// simple strings, errors, integers, bulk strings, arrays; anything else makes it malformed for
-// good.
+// Counts RESP2 and RESP3 replies in a byte stream cut anywhere, and skips pushes. Attributes, blob
+// errors and streamed values, which no workload gets, make it malformed for good.
 class ReplyScanner {
  public:
   ReplyCounts feed(std::string_view bytes);
@@ -38,6 +37,7 @@ class ReplyScanner {
   std::string line_;            // after the type byte, up to CR LF
   size_t body_bytes_left_ = 0;  // CR LF included
   uint64_t values_left_ = 1;    // of the current reply
+  bool in_push_ = false;
   std::string first_error_;
 };
 

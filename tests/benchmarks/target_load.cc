@@ -51,6 +51,7 @@ TargetLoad::TargetLoad(const Options& options, const Endpoint& endpoint)
       after_batch_(wait_command(endpoint)) {
   for (uint64_t i = 0; i < options.connections; ++i) {
     connections_.push_back(std::make_unique<Connection>(endpoint, epoll_fd_));
+    for (const std::string& command : options.on_connect) connections_.back()->set_up(command);
   }
   for (const std::string& port : endpoint.replica_ports) {
     const Endpoint replica{"a replica of " + endpoint.name, endpoint.host, port, 0, ""};
