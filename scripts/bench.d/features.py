@@ -1,5 +1,5 @@
-"""The section `features`: streams with groups, fields that expire, transactions, JSON and Bloom
-filters. One node runs beside the peers, and a follower beside its leader."""
+"""The section `features`: streams with groups, fields that expire, transactions, JSON, Bloom
+filters and client tracking. One node runs beside the peers, and a follower beside its leader."""
 
 from dataclasses import replace
 from typing import Iterator, Sequence
@@ -12,7 +12,7 @@ from report import Row
 from sections import Bench
 from servers import BenchError, Server
 from sweep import collected, fill, is_wanted, label_of, load_rows, run_load
-from sweep_rows import DataSet, Workload, read, steps_of, write
+from sweep_rows import GET, SET, DataSet, Workload, read, steps_of, write
 from type_sections import ADD
 
 ONE_NODE, FOLLOWER = "one node", "follower / leader"
@@ -73,7 +73,18 @@ def filters() -> Iterator[DataSet]:
                       setup=[f"BF.RESERVE c 0.01 {capacity}"])
 
 
-DATA_SETS = [*streams(), *expiring_fields(), *transactions(), *documents(), *filters()]
+def tracking() -> Iterator[DataSet]:
+    """Each sequence reads two neighbours of the key that it sets, so that a SET also invalidates
+    other clients' copies. With BCAST every client gets every invalidation."""
+    track = "HELLO 3 ; CLIENT TRACKING ON"
+    mix = " ; ".join([GET, "GET key:{1}", "GET key:{2}", SET])
+    for keys in (100, 100_000):
+        yield DataSet(f"{keys:,} tracked keys", keys, [SET], in_both_shapes(
+            read(GET, on_connect=track), write(mix, on_connect=track),
+            write(mix, "GET+SET, BCAST", on_connect=f"{track} BCAST")))
+
+
+DATA_SETS = [*streams(), *expiring_fields(), *transactions(), *documents(), *filters(), *tracking()]
 
 
 def lacking(servers: Sequence[Server], commands: Sequence[str]) -> dict[str, str]:

@@ -57,7 +57,7 @@ def run_load(bench: Bench, servers: Sequence[Server], data: DataSet,
         [server.view(timed=True) for server in servers], command=load.command,
         value_size=data.value_bytes, connections=load.clients, pipeline=load.pipeline,
         rate=load.rate, subscribers=load.subscribers, slices=bench.scale.sweep_slices,
-        slice_ms=slice_ms, warmup_slices=1, **draws).results()
+        slice_ms=slice_ms, warmup_slices=1, on_connect=load.on_connect, **draws).results()
     if not load.writes and any(each["nils"] > each["requests"] / 100 for each in targets):
         raise BenchError(f"{label_of(data, load)} did not find what was written")
     return targets

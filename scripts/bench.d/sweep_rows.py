@@ -24,6 +24,7 @@ class Workload:
     aim: float | None = None  # the least rate; without one, the goal is not to be behind
     processor_aim: float | None = None  # the most processor time, which gets a row of its own
     new_numbers: bool = False  # it draws numbers that no load has had, not those of its data set
+    on_connect: str = ""  # the commands that each client sends first
 
 
 @dataclass(frozen=True)
