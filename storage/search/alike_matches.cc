@@ -10,11 +10,11 @@ namespace kvorum::search {
 namespace {
 
 // Further matches stand for themselves. So the tables are copied and freed without a long wait.
-constexpr size_t kMostKinds = 8192, kLongestKind = 1024;
+constexpr size_t kMostGroups = 8192, kLongestValues = 1024;
 
 }  // namespace
 
-void AlikeMatches::keep_first_of_each_kind(DocumentPage& matches) {
+void AlikeMatches::keep_first_of_each_group(DocumentPage& matches) {
   constexpr size_t kBatch = storage::Keyspace::kMaxPrefetched;
   const bool reads_keys = !std::ranges::all_of(fields_, &ComparedField::by_sort_text);
   std::array<DocumentNumber, kBatch> batch;
@@ -38,28 +38,29 @@ void AlikeMatches::keep_first_of_each_kind(DocumentPage& matches) {
 }
 
 bool AlikeMatches::add(DocumentNumber document) {
-  kind_.clear();
+  values_of_group_.clear();
   for (const ComparedField& compared : fields_) {
-    if (!add_to_kind(compared, document)) return true;
+    if (!append_value(compared, document)) return true;
   }
-  if (const auto known = kinds_.find(kind_); known != kinds_.end()) {
+  if (const auto known = groups_.find(values_of_group_); known != groups_.end()) {
     ++*known->second;
     return false;
   }
-  if (kinds_.size() == kMostKinds || !budget_.may_allocate(kind_.size() + 128)) return true;
-  counts_[document] = kinds_[kind_] = &numbers_.emplace_back(1);
+  if (groups_.size() == kMostGroups || !budget_.may_allocate(values_of_group_.size() + 128))
+    return true;
+  counts_[document] = groups_[values_of_group_] = &numbers_.emplace_back(1);
   return true;
 }
 
-bool AlikeMatches::add_to_kind(const ComparedField& compared, DocumentNumber document) {
+bool AlikeMatches::append_value(const ComparedField& compared, DocumentNumber document) {
   const Field& field = *compared.field;
   bool fits = true;
-  const auto add_text = [&](std::string_view text) { fits = fits && add_to_kind(text); };
+  const auto add_text = [&](std::string_view text) { fits = fits && append_value(text); };
   if (compared.by_sort_text) {
     // A field that FT.ALTER has added may not be in the extract yet.
     if (field.number >= documents_[document].fields) return false;
     const std::string_view cell = sort_cell_in(documents_[document].extract(), field.number);
-    return cell != kFailedCell && add_to_kind(cell);
+    return cell != kFailedCell && append_value(cell);
   }
   const IndexedValue stored = values_.value_of(document);
   budget_.spend(kTreeSteps);
@@ -70,15 +71,15 @@ bool AlikeMatches::add_to_kind(const ComparedField& compared, DocumentNumber doc
     for (const json::Match& match : find_path_matches(json, field.path, budget_))
       add_text(match.in(json));
   }
-  kind_ += '\xff';  // no length begins so
+  values_of_group_ += '\xff';  // no length begins so
   return fits;
 }
 
-bool AlikeMatches::add_to_kind(std::string_view text) {
-  if (kind_.size() + text.size() > kLongestKind) return false;
-  kind_ += static_cast<char>(text.size() >> 8);
-  kind_ += static_cast<char>(text.size());
-  kind_ += text;
+bool AlikeMatches::append_value(std::string_view text) {
+  if (values_of_group_.size() + text.size() > kLongestValues) return false;
+  values_of_group_ += static_cast<char>(text.size() >> 8);
+  values_of_group_ += static_cast<char>(text.size());
+  values_of_group_ += text;
   return true;
 }
 

@@ -27,8 +27,8 @@ class AlikeMatches {
                const KeptValues& values, QueryBudget& budget)
       : fields_(fields), documents_(documents), values_(values), budget_(budget) {}
 
-  // Counts them, and keeps only those that are the first of their kind.
-  void keep_first_of_each_kind(DocumentPage& matches);
+  // Counts them, and keeps only those that are the first of their group.
+  void keep_first_of_each_group(DocumentPage& matches);
   // For how many matches such a first one stands.
   [[nodiscard]] uint64_t count_of(DocumentNumber first) const {
     const auto found = counts_.find(first);
@@ -38,16 +38,16 @@ class AlikeMatches {
  private:
   // False: it has been counted with an earlier one.
   bool add(DocumentNumber document);
-  // Appends to kind_. False: the document cannot be compared.
-  bool add_to_kind(const ComparedField& compared, DocumentNumber document);
-  bool add_to_kind(std::string_view text);
+  // Appends to values_of_group_. False: the document cannot be compared.
+  bool append_value(const ComparedField& compared, DocumentNumber document);
+  bool append_value(std::string_view text);
 
   const std::span<const ComparedField> fields_;
   const Documents& documents_;
   const KeptValues& values_;
   QueryBudget& budget_;
-  std::string kind_;
-  absl::flat_hash_map<std::string, uint64_t*, base::TextHash, std::equal_to<>> kinds_;
+  std::string values_of_group_;
+  absl::flat_hash_map<std::string, uint64_t*, base::TextHash, std::equal_to<>> groups_;
   absl::flat_hash_map<DocumentNumber, const uint64_t*> counts_;
   std::deque<uint64_t> numbers_;  // to which those two point
 };

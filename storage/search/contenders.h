@@ -10,7 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/search/document_page.h"
+#include "storage/search/matcher.h"
+#include "storage/search/ranking.h"
 
 namespace kvorum::search {
 
@@ -42,26 +43,26 @@ class Contenders {
     DocumentNumber document = 0;
   };
 
-  // Leaves out the matches that come after `bar`, or after `wanted` others. The two functions give
-  // the parts of a document's key. Valid until the next call. REQUIRES: wanted > 0.
-  template <class ValueOf, class AgeOf>
-  std::span<const Contender> pick(const DocumentPage& matches, RankKey bar, uint64_t wanted,
-                                  ValueOf value_of, AgeOf age_of) {
-    kept_.clear();
-    matches.for_each([&](DocumentNumber document) {
-      const uint64_t value = value_of(document);
-      if (value > bar.value) return;
-      if (const RankKey key = {value, age_of(document)}; key <= bar)
-        kept_.push_back({key, document});
-    });
-    if (kept_.size() / 2 <= wanted) return kept_;
-    const auto last = kept_.begin() + static_cast<ptrdiff_t>(wanted - 1);
-    std::ranges::nth_element(kept_, last, {}, &Contender::key);
-    std::erase_if(kept_, [key = last->key](const Contender& each) { return each.key > key; });
-    return kept_;
-  }
+  // The context outlives it.
+  Contenders(Order order, const Field* sort_field, const QueryContext& context)
+      : order_(order), sort_field_(sort_field), context_(context) {}
+
+  // Leaves out the matches that come after `last`, if there is one, or after `wanted` others. Valid
+  // until the next call. REQUIRES: wanted > 0; an order by score has scores.
+  std::span<const Contender> pick(const DocumentPage& matches, PageScores* scores,
+                                  const Result* last, uint64_t wanted);
+  void clear() { kept_ = std::vector<Contender>(); }
 
  private:
+  [[nodiscard]] RankKey key_of(const Result& result) const;
+  [[nodiscard]] uint64_t age_key(storage::Hlc stamp) const;
+  template <class ValueOf>
+  std::span<const Contender> pick_by(const DocumentPage& matches, RankKey bar, uint64_t wanted,
+                                     ValueOf value_of);
+
+  const Order order_;
+  const Field* const sort_field_;
+  const QueryContext& context_;
   std::vector<Contender> kept_;
 };
 

@@ -6,8 +6,10 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "base/check.h"
+#include "base/wide_vectors.h"
 #include "storage/search/extract.h"
 
 namespace kvorum::search {
@@ -28,10 +30,12 @@ class DocumentPage {
   [[nodiscard]] DocumentNumber first_number() const { return first_; }
   [[nodiscard]] bool empty() const { return used_words_ == 0; }
   [[nodiscard]] size_t size() const {
-    size_t size = 0;
-    for_each_bit(used_words_,
-                 [&](size_t word) { size += static_cast<size_t>(std::popcount(words_[word])); });
-    return size;
+    return base::with_wide_vectors([this] {  // for the instruction that counts bits
+      size_t size = 0;
+      for_each_bit(used_words_,
+                   [&](size_t word) { size += static_cast<size_t>(std::popcount(words_[word])); });
+      return size;
+    });
   }
   // The least and the greatest member. REQUIRES: !empty().
   [[nodiscard]] DocumentNumber front() const {
@@ -49,9 +53,10 @@ class DocumentPage {
   [[nodiscard]] bool has(DocumentNumber number) const {
     return (words_[word_of(number)] >> number % 64 & 1) != 0;
   }
-  void add(DocumentNumber number) {
-    words_[word_of(number)] |= bit(number % 64);
-    used_words_ |= bit(word_of(number));
+  // Without a branch.
+  void add(DocumentNumber number, bool is_wanted = true) {
+    words_[word_of(number)] |= uint64_t{is_wanted} << number % 64;
+    used_words_ |= uint64_t{is_wanted} << word_of(number);
   }
   void erase(DocumentNumber number) { keep_bits(word_of(number), ~bit(number % 64)); }
   void erase_below(DocumentNumber number) {
@@ -74,6 +79,7 @@ class DocumentPage {
 
   // Moves the least `count` members into a set of their own.
   [[nodiscard]] DocumentPage take_first(size_t count) {
+    if (size() <= count) return std::exchange(*this, DocumentPage(first_));
     DocumentPage taken(first_);
     while (count != 0 && !empty()) {
       const auto word = static_cast<size_t>(std::countr_zero(used_words_));

@@ -31,7 +31,7 @@ DocumentNumber Documents::add(std::string_view key) {
   } else {
     first_free_ = all_[number].next_free;
   }
-  all_[number] = {.state = Document::State::kListed};
+  all_[number] = {};
   std::string row;
   append_row({.name = key, .score = static_cast<double>(number)}, RowTail::kScore, row);
   numbers_.insert(row);
@@ -55,7 +55,6 @@ void Documents::remove(DocumentNumber number) {
 }
 
 void Documents::set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures) {
-  all_[number].state = Document::State::kIndexed;
   indexed_.add(number);
   stamps_.set(number, stamp);
   figures_.set(number, figures);

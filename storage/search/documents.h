@@ -23,12 +23,8 @@ struct ScoreFigures {
 };
 
 struct Document {
-  enum class State : uint8_t {
-    kFree,    // no key has this number
-    kListed,  // its value has not been read yet
-    kIndexed,
-  };
-
+  // No key has this number. Else its extract has at least the key.
+  [[nodiscard]] bool is_free() const { return size == 0; }
   [[nodiscard]] std::string_view extract() const { return {bytes, size}; }
   [[nodiscard]] std::string_view key() const { return key_in(extract()); }
   // At the cell with the hash of the text, which that of the words follows.
@@ -39,10 +35,9 @@ struct Document {
   uint32_t size = 0;
   uint32_t word_bytes = 0;         // at the end of its extract
   uint32_t highest_frequency = 0;  // of a word
-  DocumentNumber next_free = 0;    // if kFree
+  DocumentNumber next_free = 0;    // if it is free
   uint16_t fields = 0;             // in its extract. After FT.ALTER the definition has more.
   bool has_failures = false;
-  State state = State::kFree;
 };
 
 class Documents {
@@ -53,12 +48,12 @@ class Documents {
   Documents& operator=(const Documents&) = delete;
 
   [[nodiscard]] std::optional<DocumentNumber> find(std::string_view key) const;
-  // In the state kListed. REQUIRES: the key has no number.
+  // It is then *listed*: its value has not been read. REQUIRES: the key has no number.
   DocumentNumber add(std::string_view key);
   void remove(DocumentNumber number);
   // REQUIRES: the key stays.
   void set_extract(DocumentNumber number, std::string_view extract);
-  // Takes it to the state kIndexed. `stamp`: of the key's last change.
+  // Adds it to indexed(). `stamp`: of the key's last change.
   void set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures);
 
   [[nodiscard]] const DocumentSet& indexed() const { return indexed_; }

@@ -39,8 +39,9 @@ class Cells {
  public:
   explicit Cells(std::string_view extract) : rest_(extract) {}
 
+  [[nodiscard]] bool at_end() const { return rest_.empty(); }
   std::string_view next() {
-    if (rest_.empty()) return {};
+    if (at_end()) return {};
     storage::Row row;
     const char* const end = load_row(rest_.data(), storage::RowTail::kNothing, row);
     rest_.remove_prefix(static_cast<size_t>(end - rest_.data()));

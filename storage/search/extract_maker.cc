@@ -1,6 +1,7 @@
 #include "storage/search/extract_maker.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstring>
 #include <tuple>
@@ -48,7 +49,8 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   extract_.clear();
   missing_.clear();
   failures_.clear();
-  value_bytes_ = vector_fields_ = 0;
+  vectors_.clear();
+  value_bytes_ = 0;
   text_hash_ = stored.hash_seed;
   add_cell(stored.entry.key());
   for (const Field& field : definition.fields) {
@@ -73,7 +75,7 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   result.figures.score = score_of_key(definition, stored);
   result.extract = extract_;
   result.failures = failures_;
-  result.vectors = std::span(vectors_).first(vector_fields_);
+  result.vectors = vectors_;
   result.fits = fits_;
   return result;
 }
@@ -82,29 +84,30 @@ absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& sto
                                      const Columns& columns) {
   cell_.clear();
   sort_cell_.clear();
+  values_.clear();
   const bool is_vector = field.type == FieldType::kVector;
-  if (is_vector) {
-    vectors_.resize(std::max(vectors_.size(), ++vector_fields_));
-    vectors_[vector_fields_ - 1].clear();
-  }
+  const bool is_hash = stored.entry.type() == storage::ValueType::kHash;
   const auto before = std::pair(value_bytes_, text_hash_);
   absl::Status status;
   const absl::StatusOr<bool> present = for_each_value(stored, field, [&](std::string_view value) {
     if (status.ok()) status = add_value(field, value);
     if (status.ok() && is_vector)
-      status = add_vector(field, value, stored.entry.type() != storage::ValueType::kHash);
+      status = is_hash ? check_vector_blob(field.vector, value) : add_json_vector(field, value);
   });
   if (!present.ok()) status = present.status();
   // Only now, as the tags of a field that fails must not enter the column.
-  if (status.ok() && field.type == FieldType::kTag && !field.no_index)
-    add_tags(field, stored, columns.tags(field));
+  if (status.ok() && field.type == FieldType::kTag) add_tags(field, columns.tags(field));
+  if (is_vector) {
+    vectors_.push_back(!status.ok() || !*present ? VectorBlock()
+                       : is_hash ? VectorBlock::of_value(find_in_hash(stored, field))
+                                 : VectorBlock::copy_of(values_));
+  }
   add_cell(status.ok() ? cell_ : std::string_view());
   add_cell(status.ok() ? sort_cell_ : kFailedCell);
   if (field.index_missing && !(status.ok() && *present))
     add_term(field.name, columns.missing_fields, missing_);
   if (status.ok()) return status;
   std::tie(value_bytes_, text_hash_) = before;
-  if (is_vector) vectors_[vector_fields_ - 1].clear();
   return status;
 }
 
@@ -125,6 +128,8 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
     if (!point.has_value())
       return absl::InvalidArgumentError(base::concat("Invalid geo string: '", excerpt(value), "'"));
     number = static_cast<double>(storage::score_of_point(*point));
+  } else if (field.type == FieldType::kTag && !field.no_index) {
+    storage::append_row({.name = value}, storage::RowTail::kNothing, values_);
   } else if (field.bit != 0) {
     const uint64_t field_hash = storage::hash_key(field.name, text_hash_);
     text_hash_ = storage::hash_key(value, field_hash);
@@ -133,24 +138,23 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
   return absl::OkStatus();
 }
 
-absl::Status ExtractMaker::add_vector(const Field& field, std::string_view value, bool is_json) {
-  std::string& vectors = vectors_[vector_fields_ - 1];
-  if (vectors.size() == kMaxVectorsOfKey * field.vector.bytes()) {
+absl::Status ExtractMaker::add_json_vector(const Field& field, std::string_view value) {
+  if (values_.size() == kMaxVectorsOfKey * field.vector.bytes()) {
     return absl::OutOfRangeError(
         base::concat("A field of a key is limited to ", kMaxVectorsOfKey, " vectors"));
   }
-  return append_vector(field.vector, value, is_json, vectors);
+  return append_json_vector(field.vector, value, values_);
 }
 
-void ExtractMaker::add_tags(const Field& field, const IndexedValue& stored, TermColumn& column) {
-  std::ignore = for_each_value(stored, field, [&](std::string_view value) {
-    for_each_tag(value, field.separator, [&](std::string_view tag) {
+void ExtractMaker::add_tags(const Field& field, TermColumn& column) {
+  for (Cells values(values_); !values.at_end();) {
+    for_each_tag(values.next(), field.separator, [&](std::string_view tag) {
       if (tag.empty() && !field.index_empty) return;
       tag_ = tag;
       if (!field.case_sensitive) make_lower(tag_);
       add_term(tag_, column, cell_);
     });
-  });
+  }
 }
 
 uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored,
@@ -163,17 +167,30 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       cell_ += bytes_in(value_mark({weight, field.bit}));
       if (value.empty() && field.index_empty) add_term({}, column, cell_);
+      size_t words = 0;
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word)) return;
-        add_term(word, column, cell_);
-        length += weight;
+        storage::append_row({.name = word}, storage::RowTail::kNothing, waiting_words_);
+        if (++words % TermTable::kMaxPrefetched == 0) add_waiting_words(column);
       });
+      add_waiting_words(column);
+      length += words * weight;
     });
   }
   return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
 }
 
+void ExtractMaker::add_waiting_words(TermColumn& column) {
+  std::array<std::string_view, TermTable::kMaxPrefetched> buffer;
+  size_t count = 0;
+  for (Cells cells(waiting_words_); !cells.at_end();) buffer[count++] = cells.next();
+  column.prefetch(std::span(buffer).first(count));
+  for (const std::string_view word : std::span(buffer).first(count)) add_term(word, column, cell_);
+  waiting_words_.clear();
+}
+
 void ExtractMaker::trim() {
+  vectors_.clear();
   constexpr size_t kKeptBytes = 64 << 10;
   if (failures_.empty() && std::max(value_bytes_, extract_.size()) <= kKeptBytes) return;
   ExtractMaker empty;

@@ -16,6 +16,7 @@
 #include "storage/search/extract.h"
 #include "storage/search/field_values.h"
 #include "storage/search/term_column.h"
+#include "storage/search/vectors/vector_block.h"
 
 namespace kvorum::search {
 
@@ -35,7 +36,7 @@ class ExtractMaker {
   struct Result {
     std::string_view extract;
     std::span<const Failure> failures;
-    std::span<const std::string> vectors;  // of each vector field
+    std::span<VectorBlock> vectors;  // of each vector field, to be taken
     uint32_t word_bytes = 0;
     ScoreFigures figures;
     bool fits = true;  // false: it would need more than the room, and the rest means nothing
@@ -45,24 +46,27 @@ class ExtractMaker {
   // again.
   Result make(const Definition& definition, const IndexedValue& stored, const Columns& columns,
               const Document& old, uint32_t old_length, size_t room_bytes);
-  // Frees the buffers if a long value has made them large.
+  // Call it after each make(). It frees the buffers if a long value has made them large.
   void trim();
 
  private:
   absl::Status add_field(const Field& field, const IndexedValue& stored, const Columns& columns);
   absl::Status add_value(const Field& field, std::string_view value);
-  absl::Status add_vector(const Field& field, std::string_view value, bool is_json);
-  void add_tags(const Field& field, const IndexedValue& stored, TermColumn& column);
+  absl::Status add_json_vector(const Field& field, std::string_view value);
+  void add_tags(const Field& field, TermColumn& column);
   // Returns the key's length.
   uint32_t add_words(const Definition& definition, const IndexedValue& stored, TermColumn& column);
+  // Those of waiting_words_.
+  void add_waiting_words(TermColumn& column);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, TermColumn& column, std::string& cell);
 
   std::string extract_, sort_cell_, tag_, missing_;
-  std::string cell_;  // the numbers or terms of the cell that is being made
-  std::vector<std::string> vectors_;
+  std::string cell_;           // the numbers or terms of the cell that is being made
+  std::string values_;         // of the field: its JSON vectors, or the texts of its tags as cells
+  std::string waiting_words_;  // as cells; they are looked up together
+  std::vector<VectorBlock> vectors_;
   std::vector<Failure> failures_;
-  size_t vector_fields_ = 0;  // so far, of this key
   uint64_t text_hash_ = 0;
   size_t value_bytes_ = 0;
   size_t room_bytes_ = 0;  // that is left for further terms

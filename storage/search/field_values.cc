@@ -83,7 +83,7 @@ absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& fie
     if (!status.ok()) return status;
     return !matches->empty();
   }
-  const auto place = stored.entry.elements(stored.hash_seed).find(field.identifier);
+  const auto place = find_in_hash(stored, field);
   if (!place.at_end()) visit(place.row().value);
   return !place.at_end();
 }

@@ -25,7 +25,12 @@ struct IndexedValue {
 // False: the key lacks the field. An error: a JSON value has a type that the field does not take.
 absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
                                     VisitText visit);
-// The same for the matches of the field's path.
+// REQUIRES: the key is a hash.
+[[nodiscard]] inline storage::Elements::Place find_in_hash(const IndexedValue& stored,
+                                                           const Field& field) {
+  return stored.entry.elements(stored.hash_seed).find(field.identifier);
+}
+// As for_each_value(), for the matches of the field's path.
 absl::Status for_each_matched_value(std::string_view document, const json::Matches& matches,
                                     const Field& field, VisitText visit);
 

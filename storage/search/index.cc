@@ -10,15 +10,13 @@
 
 namespace kvorum::search {
 
-using State = Document::State;
-
 Index::Index(const Definition& definition, uint64_t hash_seed)
     : definition_(definition),
       hash_seed_(hash_seed),
       stemmer_(std::make_unique<Stemmer>(definition.language)),
       documents_(hash_seed),
-      words_(hash_seed, stemmer_.get()),
-      missing_fields_(hash_seed),
+      words_(hash_seed, readers_, stemmer_.get()),
+      missing_fields_(hash_seed, readers_),
       trees_{&documents_.tree(), &expiries_.tree()} {
   register_column(words_);
   register_column(missing_fields_);
@@ -38,7 +36,7 @@ void Index::add_new_fields() {
   for (const Field& field : definition_.fields | std::views::drop(columns_.size())) {
     Column& column = columns_.emplace_back();
     if (field.type == FieldType::kTag) {
-      column.tags = std::make_unique<TermColumn>(hash_seed_);
+      column.tags = std::make_unique<TermColumn>(hash_seed_, readers_);
       register_column(*column.tags);
     } else if (field.type == FieldType::kVector) {
       column.vectors = std::make_unique<VectorColumn>(field.vector);
@@ -93,7 +91,7 @@ void Index::uncount(DocumentNumber number) {
   const Document& document = documents_[number];
   listed_ -= has_unread_fields(document) ? 1 : 0;
   failures_.count -= document.has_failures ? 1 : 0;
-  if (document.state != State::kIndexed) return;
+  if (!documents_.indexed().has(number)) return;
   total_length_ -= documents_.figures_of(number).length;
   cell_bytes_ -= document.size - document.key().size();
 }
@@ -101,7 +99,7 @@ void Index::uncount(DocumentNumber number) {
 void Index::replace_rows(DocumentNumber number, const ExtractMaker::Result& made) {
   for (size_t i = 0; i < vector_columns_.size(); ++i)
     vector_columns_[i]->replace(number,
-                                made.vectors.empty() ? std::string_view() : made.vectors[i]);
+                                made.vectors.empty() ? VectorBlock() : std::move(made.vectors[i]));
   Document& document = documents_[number];
   const auto replace_terms = [number](TermColumn& column, std::string_view from,
                                       std::string_view to) {

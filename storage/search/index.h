@@ -15,6 +15,7 @@
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
 #include "storage/search/extract_maker.h"
+#include "storage/search/index_reader.h"
 #include "storage/search/number_column.h"
 #include "storage/search/stemmer.h"
 #include "storage/search/term_column.h"
@@ -22,20 +23,6 @@
 #include "storage/values/relocation.h"
 
 namespace kvorum::search {
-
-// A search that is under way. Each call comes before the event.
-class IndexReader {
- public:
-  // The keyspace changes or loses this value. The index follows later.
-  virtual void value_changes(DocumentNumber document, const storage::Entry& entry) = 0;
-  // The index updates or removes the document, or reads it for the first time.
-  virtual void document_changes(DocumentNumber document, bool is_removed) = 0;
-  // The reader is removed with that.
-  virtual void index_dropped() = 0;
-
- protected:
-  ~IndexReader() = default;
-};
 
 class Index {
  public:
@@ -64,8 +51,7 @@ class Index {
   // Valid until that key is updated. REQUIRES: listed() > 0.
   [[nodiscard]] std::string_view next_listed_key();
 
-  void add_reader(IndexReader& reader) { readers_.push_back(&reader); }
-  void remove_reader(IndexReader& reader) { std::erase(readers_, &reader); }
+  [[nodiscard]] IndexReader::List& readers() { return readers_; }
   // Call it before the keyspace changes or loses an entry with one of the prefixes.
   void value_changes(const storage::Entry& entry);
   void end_readers();
@@ -120,7 +106,7 @@ class Index {
 
   Sizes sizes() const;
   bool has_unread_fields(const Document& document) const {
-    return document.state != Document::State::kFree && document.fields < columns_.size();
+    return !document.is_free() && document.fields < columns_.size();
   }
   const Column& column(const Field& field) const { return columns_[field.number]; }
   void replace_rows(DocumentNumber number, const ExtractMaker::Result& made);
@@ -133,6 +119,7 @@ class Index {
   const Definition& definition_;
   const uint64_t hash_seed_;
   const std::unique_ptr<Stemmer> stemmer_;
+  IndexReader::List readers_;
   Documents documents_;
   std::vector<Column> columns_;  // one for each field
   TermColumn words_, missing_fields_;
@@ -141,7 +128,6 @@ class Index {
   std::vector<storage::Tree*> trees_;
   std::vector<TermTable*> term_tables_;
   std::vector<VectorColumn*> vector_columns_;
-  std::vector<IndexReader*> readers_;
   size_t listed_ = 0;
   size_t cell_bytes_ = 0;           // of the extracts that have been read, without their keys
   DocumentNumber next_listed_ = 0;  // none below it is listed

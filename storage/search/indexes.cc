@@ -225,7 +225,11 @@ void Indexes::list_some(const Keyspace& keyspace) {
 
 // The columns take turns. A graph is begun once its index is ready, when its size is known.
 LinkJob Indexes::next_link_job(Keyspace& keyspace) {
-  if (linking_ != nullptr) std::exchange(linking_, nullptr)->end_job();
+  if (VectorColumn* const column = std::exchange(linking_, nullptr)) {
+    const size_t before = column->memory_bytes();
+    column->end_job();
+    std::ignore = memory_.resize(before, column->memory_bytes());
+  }
   if (with_graphs_.empty()) return nullptr;
   LinkJob job;
   memory_.begin_changes(keyspace);

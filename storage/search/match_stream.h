@@ -20,7 +20,7 @@ struct Match {
   IndexedValue value;
   double score = 0;
   std::span<const double> distances;  // one for each of QueryRequest::distance_names; NaN: none
-  uint64_t count = 1;                 // of the matches for which it stands (Page::alike_in)
+  uint64_t count = 1;                 // of the matches for which it stands (Selection::alike_in)
 };
 
 class MatchStream {

@@ -20,6 +20,8 @@
 
 namespace kvorum::search {
 
+class Expansions;
+
 // A word that a query looks for.
 struct WordInFields {
   TextFields fields = 0;
@@ -31,8 +33,9 @@ struct QueryContext {
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
   const Scorer scorer;
+  Expansions* ahead = nullptr;  // only while the matchers are made
   ScoreBuffers buffers = {};
-  size_t expansions = 0;
+  size_t expanded_terms = 0;
 };
 
 class Matcher {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prefetch.h"
+#include "base/wide_vectors.h"
 
 namespace kvorum::search {
 namespace {
@@ -53,10 +53,8 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
 }
 
 void prefetch_words(TermCell words) {
-  constexpr size_t kLineBytes = 64, kMostBytes = 8 * kLineBytes;
-  const std::string_view bytes = words.bytes.substr(0, kMostBytes);
-  for (size_t at = 0; at < bytes.size(); at += kLineBytes) base::prefetch(&bytes[at]);
-  if (!bytes.empty()) base::prefetch(&bytes.back());
+  constexpr size_t kMostBytes = 512;
+  prefetch_bytes(words.bytes.data(), std::min(words.bytes.size(), kMostBytes));
 }
 
 }  // namespace
@@ -74,6 +72,39 @@ WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext
   std::ranges::sort(wanted_, {}, [](const Wanted& each) { return each.word.term; });
   for (const Wanted& each : wanted_) may_be_wanted_.set(each.word.term % may_be_wanted_.size());
   may_be_wanted_.set(empty_term_ % may_be_wanted_.size());
+  if (parts.size() >= 2) find_first_pair(*parts[0], *parts[1]);
+}
+
+void WordPositions::find_first_pair(const Matcher& first, const Matcher& second) {
+  // A match may lack the words of a part that has parts.
+  if (!first.word_parts().empty() || !second.word_parts().empty()) return;
+  std::array<FewTerms, 2> pair;
+  std::array<size_t, 2> counts = {};
+  for (const auto& [word, part] : wanted_) {
+    if (part >= 2) continue;
+    if (word.term == empty_term_ || counts[part] == pair[part].size()) return;
+    std::fill(&pair[part][counts[part]++], pair[part].end(), word.term);
+  }
+  if (counts[0] != 0 && counts[1] != 0) first_pair_ = pair;
+}
+
+// Marks and the empty term may lie between two neighbours. The compiler vectorises the loop.
+bool WordPositions::may_have_first_pair(TermCell words) const {
+  context_.budget.spend(kStepsPerLookup + words.size() / 16);
+  return base::with_wide_vectors([words, pair = *first_pair_, empty_term = empty_term_] {
+    const auto is_among = [](uint32_t entry, const FewTerms& terms) {
+      uint32_t is = 0;
+      for (const TermNumber term : terms) is |= entry == term ? 1 : 0;
+      return is;
+    };
+    uint32_t found = 0;
+    for (size_t at = 1; at < words.size(); ++at) {
+      const uint32_t next = words[at];
+      const uint32_t is_between = (next >= kFirstValueMark ? 1 : 0) | (next == empty_term ? 1 : 0);
+      found |= is_among(words[at - 1], pair[0]) & (is_among(next, pair[1]) | is_between);
+    }
+    return found != 0;
+  });
 }
 
 WordPositions::Lists WordPositions::find_in(TermCell words) {
@@ -119,11 +150,14 @@ void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
   absl::InlinedVector<TermCell, 32> cells;
   documents.for_each(
       [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
+  const bool needs_first_pair = nearness.in_order && nearness.slop == 0 && first_pair_.has_value();
   size_t next = 0, prefetched = 0;
   documents.keep_if([&](DocumentNumber) {
     for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
       prefetch_words(cells[prefetched]);
-    return context_.budget.spend() && is_near(find_in(cells[next++]), nearness, context_.budget);
+    const TermCell words = cells[next++];
+    return context_.budget.spend() && (!needs_first_pair || may_have_first_pair(words)) &&
+           is_near(find_in(words), nearness, context_.budget);
   });
 }
 

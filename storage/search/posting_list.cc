@@ -54,6 +54,20 @@ void PostingList::erase(DocumentNumber document, size_t& total_bytes) {
   block.last = block.items().back().document;
 }
 
+// Long lists are those of common terms, so the upper steps of a search in them are in the cache.
+void PostingList::prefetch_blocks() const {
+  constexpr size_t kMostBlocks = 16;
+  const std::span<const Block> last = blocks_.items().last(std::min(block_count(), kMostBlocks));
+  prefetch_bytes(last.data(), last.size_bytes());
+}
+
+void PostingList::prefetch_postings(DocumentNumber document) const {
+  if (size() == 0) return;
+  const std::span<const Block> blocks = blocks_.items();
+  if (document > blocks.back().last) return base::prefetch(&blocks.back().items().back());
+  blocks[count_before(blocks, document)].prefetch();
+}
+
 void PostingList::free_last_block(size_t& total_bytes) {
   Block& block = blocks_.items().back();
   blocks_.postings -= block.size();

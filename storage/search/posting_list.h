@@ -30,11 +30,13 @@ struct [[gnu::packed]] Posting {
 
 class PostingList {
   struct Block : CompactArray<Posting> {
+    void prefetch() const { prefetch_bytes(items().data(), items().size_bytes()); }
+
     DocumentNumber last = 0;  // it is never empty
   };
 
  public:
-  static constexpr size_t kBlockPostings = 256;
+  static constexpr size_t kBlockPostings = 128;
 
   // Valid until the list changes.
   class Cursor {
@@ -46,6 +48,9 @@ class PostingList {
     [[nodiscard]] bool at_end() const { return rest_.empty(); }
     // The next postings, up to the end of their block.
     [[nodiscard]] std::span<const Posting> run() const { return rest_; }
+    void prefetch_next_run() const {
+      if (blocks_.size() > 1) blocks_[1].prefetch();
+    }
     // REQUIRES: !at_end(), as for the two below.
     [[nodiscard]] DocumentNumber document() const { return rest_.front().document; }
     // REQUIRES: run() has so many.
@@ -78,6 +83,10 @@ class PostingList {
   void put(Posting posting, size_t& total_bytes);
   // REQUIRES: the document has a posting.
   void erase(DocumentNumber document, size_t& total_bytes);
+
+  // Two steps before a change. The second reads what the first has asked for.
+  void prefetch_blocks() const;
+  void prefetch_postings(DocumentNumber document) const;
 
   [[nodiscard]] size_t block_count() const { return blocks_.size(); }
   void free_last_block(size_t& total_bytes);

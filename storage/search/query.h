@@ -22,6 +22,10 @@ struct TermPattern {
     kFuzzy,     // up to `distance` letters are added, removed or replaced
   };
 
+  auto operator<=>(const TermPattern&) const = default;
+  // Whether it has to be compared with the dictionary.
+  [[nodiscard]] bool is_expanded() const { return kind == Kind::kWildcard || kind == Kind::kFuzzy; }
+
   Kind kind = Kind::kExact;
   std::string text = {};
   int distance = 0;

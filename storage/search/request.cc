@@ -51,8 +51,8 @@ absl::StatusOr<Request> RequestParser::parse() {
 bool RequestParser::read_option_of_reply() {
   if (in_.accept("LIMIT")) {
     const Limit limit = query_.take_limit(kMaxResults);
-    result_.page.offset = limit.offset;
-    result_.page.count = limit.count;
+    result_.selection.offset = limit.offset;
+    result_.selection.count = limit.count;
   } else if (in_.accept("SORTBY")) {
     read_sort_by();
   } else if (in_.accept("RETURN")) {
@@ -60,7 +60,7 @@ bool RequestParser::read_option_of_reply() {
   } else if (in_.accept("NOCONTENT")) {
     result_.with_content = false;
   } else if (in_.accept("WITHSCORES")) {
-    result_.page.with_scores = true;
+    result_.selection.with_scores = true;
   } else if (in_.accept("WITHSORTKEYS")) {
     result_.with_sort_keys = true;
   } else {
@@ -110,16 +110,16 @@ void RequestParser::read_sort_by() {
   if (!sort_by_.empty()) return in_.fail("Multiple SORTBY steps are not allowed");
   if (in_.left() != 0) sort_by_ = in_.take("SORTBY");
   if (sort_by_.empty()) return in_.fail("Bad SORTBY arguments");
-  result_.page.descending = in_.accept("DESC");
-  if (!result_.page.descending) in_.accept("ASC");
+  result_.selection.descending = in_.accept("DESC");
+  if (!result_.selection.descending) in_.accept("ASC");
   if (in_.accept("MAX")) in_.fail("SORTBY MAX is not supported by FT.SEARCH");
 }
 
 void RequestParser::find_what_is_sorted_by() {
   const std::vector<std::string>& names = result_.distance_names;
   if (const auto found = std::ranges::find(names, sort_by_); found != names.end()) {
-    result_.page.sort_distance = found - names.begin();
-  } else if ((result_.page.sort_field = definition_.find(sort_by_)) == nullptr) {
+    result_.selection.sort_distance = found - names.begin();
+  } else if ((result_.selection.sort_field = definition_.find(sort_by_)) == nullptr) {
     in_.fail(base::concat("Property `", excerpt(sort_by_), "` not loaded nor in schema"));
   }
 }

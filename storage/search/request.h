@@ -12,7 +12,7 @@
 namespace kvorum::search {
 
 struct Request : QueryRequest {
-  Page page = {.by_score = true, .count = 10};
+  Selection selection = {.by_score = true, .count = 10};
 
   bool with_content = true;
   std::optional<std::vector<NamedField>> returned;  // nullopt: the whole value

@@ -42,6 +42,19 @@ class Scorer {
   }
   // `sum`: the score that the matchers have given.
   [[nodiscard]] double of_document(DocumentNumber number, double sum) const {
+    const double score = by_formula(number, sum);
+    return std::isnan(score) ? 0 : score;  // weights have overflowed
+  }
+  // That is then divided by the distance of the query's words (nearness.h), or by the best score.
+  [[nodiscard]] bool divides_by_distance() const {
+    return scoring_ == kBm25 || scoring_ == kTfIdf || scoring_ == kTfIdfDocNorm;
+  }
+  [[nodiscard]] bool divides_by_best() const { return scoring_ == kBm25StdNorm; }
+
+ private:
+  using enum Scoring;
+
+  double by_formula(DocumentNumber number, double sum) const {
     const ScoreFigures document = documents_.figures_of(number);
     const auto per = [&](uint32_t words) { return words == 0 ? 0 : sum * document.score / words; };
     switch (scoring_) {
@@ -59,15 +72,6 @@ class Scorer {
         return sum * document.score;
     }
   }
-  // That is then divided by the distance of the query's words (nearness.h), or by the best score.
-  [[nodiscard]] bool divides_by_distance() const {
-    return scoring_ == kBm25 || scoring_ == kTfIdf || scoring_ == kTfIdfDocNorm;
-  }
-  [[nodiscard]] bool divides_by_best() const { return scoring_ == kBm25StdNorm; }
-
- private:
-  using enum Scoring;
-
   bool is_okapi() const {
     return scoring_ == kBm25Std || scoring_ == kBm25StdNorm || scoring_ == kBm25StdTanh;
   }

@@ -15,35 +15,39 @@ namespace {
 // KNN has the first of the distances.
 constexpr Order kNearestFirst = {.by = Order::By::kDistance};
 
-Order order_of(const Page& page, const QueryRequest& request) {
+Order order_of(const Selection& selection, const QueryRequest& request) {
   using enum Order::By;
-  if (page.sort_distance.has_value()) return {kDistance, page.descending, *page.sort_distance};
-  if (page.sort_field != nullptr)
-    return {page.sort_field->type == FieldType::kNumeric ? kNumber : kText, page.descending};
-  return request.nearest != nullptr ? kNearestFirst : Order{page.by_score ? kScore : kAge};
+  if (selection.sort_distance.has_value())
+    return {kDistance, selection.descending, *selection.sort_distance};
+  if (selection.sort_field != nullptr)
+    return {selection.sort_field->type == FieldType::kNumeric ? kNumber : kText,
+            selection.descending};
+  return request.nearest != nullptr ? kNearestFirst : Order{selection.by_score ? kScore : kAge};
 }
 
 }  // namespace
 
-Search::Search(const QueryRequest& request, const Page& page, Index& index,
-               const storage::Keyspace& keyspace, QueryBudget& budget)
-    : request_(request),
-      page_(page),
-      order_(order_of(page, request)),
-      index_(&index),
-      budget_(budget),
+Search::Search(const QueryRequest& request, const Selection& selection, Index& index,
+               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* ahead)
+    : IndexReader(budget),
+      request_(request),
+      selection_(selection),
+      order_(order_of(selection, request)),
+      index_(index),
       values_(index.documents(), keyspace),
       context_{
           index,
           request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
-          budget, Scorer(request.scoring, index)},
+          budget, Scorer(request.scoring, index), ahead},
       matcher_(make_matcher(request.query, context_)),
+      contenders_(order_, selection.sort_field, context_),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
                budget),
-      ranking_(order_, page.offset + page.count, values_, budget) {
-  index.add_reader(*this);
-  if (page_.alike_in.has_value() && request.nearest == nullptr)
-    alike_.emplace(*page_.alike_in, index.documents(), values_, budget);
+      ranking_(order_, selection.offset + selection.count, values_, budget) {
+  context_.ahead = nullptr;
+  start_reading(index.readers());
+  if (selection_.alike_in.has_value() && request.nearest == nullptr)
+    alike_.emplace(*selection_.alike_in, index.documents(), values_, budget);
   if (request.nearest == nullptr) return;
   const VectorColumn& column = index.vectors(*request.nearest->field);
   vectors_ = &column.store();
@@ -58,7 +62,7 @@ Search::Search(const QueryRequest& request, const Page& page, Index& index,
 // --- Changes of the index.
 
 void Search::use_value(const storage::Entry& entry) {
-  if (const auto document = index_->documents().find(entry.key())) values_.keep(*document, entry);
+  if (const auto document = index_.documents().find(entry.key())) values_.keep(*document, entry);
 }
 
 bool Search::is_still_to_judge(DocumentNumber document) const {
@@ -75,20 +79,11 @@ void Search::document_changes(DocumentNumber document, bool is_removed) {
   if (!budget_.status().ok()) return;
   if (is_still_to_judge(document)) {
     judged_.add(document);
-    if (index_->documents().indexed().has(document)) judge(document);
+    if (index_.documents().indexed().has(document)) judge(document);
   }
   if (!ranked_.has(document)) return values_.forget(document);
   // A key that is hidden as expired loses its number without a change of its value.
   if (is_removed && budget_.status().ok()) values_.keep(document, values_.value_of(document).entry);
-}
-
-void Search::index_dropped() {
-  index_ = nullptr;
-  budget_.fail(absl::AbortedError("TRYAGAIN The index was dropped or rebuilt during the search"));
-}
-
-void Search::leave_index() {
-  if (index_ != nullptr) std::exchange(index_, nullptr)->remove_reader(*this);
 }
 
 // --- The phases.
@@ -99,7 +94,7 @@ Pull Search::advance() {
     if (budget_.must_pause() || !run_phase()) return Pull::kPause;
   }
   if (budget_.must_pause() || !ranking_.sort()) return Pull::kPause;
-  for (; skipped_ < page_.offset && ranking_.size() != 0; ++skipped_) {
+  for (; skipped_ < selection_.offset && ranking_.size() != 0; ++skipped_) {
     if (budget_.must_pause()) return Pull::kPause;
     budget_.spend(4);
     drop(ranking_.take_first().document);
@@ -126,7 +121,7 @@ bool Search::run_phase() {
   if (done) phase_ = static_cast<Phase>(static_cast<int>(phase_) + 1);
   if (phase_ == Phase::kSorting) {  // a cursor may now wait long, and judges no more
     context_.buffers.clear();
-    contenders_ = Contenders();
+    contenders_.clear();
   }
   return done;
 }
@@ -138,7 +133,7 @@ bool Search::judge_candidates() {
     judged_.erase_members_from(portion);
     if (phase_ == Phase::kUnlinked) judged_.add_all(portion);
     // Only an indexed document has a vector.
-    (vectors_ == nullptr ? index_->documents().indexed() : vectors_->documents())
+    (vectors_ == nullptr ? index_.documents().indexed() : vectors_->documents())
         .keep_members_in(portion);
     budget_.spend(kStepsPerLookup);
     if (!portion.empty()) judge_portion(portion);
@@ -186,21 +181,21 @@ bool Search::choose_nearest() {
 // --- Results.
 
 size_t Search::judge(DocumentNumber candidate) {
-  DocumentPage page = DocumentPage::of_one(candidate);
-  return judge(page);
+  DocumentPage one = DocumentPage::of_one(candidate);
+  return judge(one);
 }
 
 size_t Search::judge(DocumentPage& candidates) {
   const bool needs_scores =
-      page_.count != 0 && (page_.with_scores || order_.by == Order::By::kScore);
+      selection_.count != 0 && (selection_.with_scores || order_.by == Order::By::kScore);
   const ScoreBuffers::Borrowed scores(context_.buffers, needs_scores);
   matcher_->keep_matches(candidates, scores.get());
   const size_t count = candidates.size();
   if (!budget_.spend(2 * count)) return 0;
   if (request_.nearest == nullptr) {
     total_ += count;
-    if (alike_.has_value()) alike_->keep_first_of_each_kind(candidates);
-    if (page_.count != 0) rank_matches(candidates, scores.get());
+    if (alike_.has_value()) alike_->keep_first_of_each_group(candidates);
+    if (selection_.count != 0) rank_matches(candidates, scores.get());
     return count;
   }
   measure_documents(candidates, *vectors_, *request_.nearest, budget_,
@@ -212,76 +207,30 @@ size_t Search::judge(DocumentPage& candidates) {
   return count;
 }
 
-uint64_t Search::age_key(storage::Hlc stamp) const {
-  // In these orders, equal RankKey values need not be a tie, so age must not decide between them.
-  if (order_.by == Order::By::kText || order_.by == Order::By::kDistance) return 0;
-  return order_.descending ? ~stamp.value() : stamp.value();
-}
-
-RankKey Search::key_of(const Result& result) const {
-  using enum Order::By;
-  uint64_t value = 0;
-  if (order_.by == kScore) value = RankKey::of_number(result.score, /*descending=*/true);
-  if (order_.by == kNumber) value = RankKey::of_number(result.sort_number, order_.descending);
-  if (order_.by == kText) {
-    const std::optional<std::string>& text = result.more->sort_text;
-    value = text.has_value() ? RankKey::of_text(*text, order_.descending) : RankKey::kWithoutValue;
-  }
-  return {value, age_key(result.stamp)};
-}
-
 void Search::rank_matches(const DocumentPage& matches, PageScores* scores) {
-  using enum Order::By;
-  const Documents& documents = index_->documents();
   if (scores != nullptr && context_.scorer.divides_by_best()) {
     matches.for_each([&](DocumentNumber each) {
-      best_score_ = std::max(best_score_, score_before_distance(each, *scores));
+      best_score_ = std::max(best_score_, context_.scorer.of_document(each, (*scores)[each]));
     });
   }
-  const Result* const last = ranking_.last_if_full();
-  const auto pick = [&](uint64_t wanted, auto value_of) {
-    return contenders_.pick(matches, last == nullptr ? RankKey() : key_of(*last), wanted, value_of,
-                            [&](DocumentNumber each) { return age_key(documents.stamp_of(each)); });
-  };
-  const uint64_t wanted = page_.offset + page_.count;
-  std::span<const Contenders::Contender> contenders;
-  if (order_.by == kScore) {
-    // The distance of the words moves a score towards 0, so then only the best case is known.
-    const bool is_exact = !context_.scorer.divides_by_distance();
-    contenders = pick(is_exact ? wanted : UINT64_MAX, [&](DocumentNumber each) {
-      const double score = score_before_distance(each, *scores);
-      return RankKey::of_number(is_exact ? score : std::max(score, 0.0), /*descending=*/true);
-    });
-  } else if (order_.by == kNumber) {
-    contenders =
-        pick(wanted, [&, &column = index_->numbers(*page_.sort_field)](DocumentNumber each) {
-          return RankKey::of_number(column.first_number_of(each), order_.descending);
-        });
-  } else if (order_.by == kText && page_.sort_field->sortable) {
-    budget_.spend(4 * matches.size());
-    contenders = pick(wanted, [&](DocumentNumber each) {
-      const auto text = sort_text_in(documents[each].extract(), page_.sort_field->number);
-      return text.has_value() ? RankKey::of_text(*text, order_.descending) : RankKey::kWithoutValue;
-    });
-  } else {
-    contenders = pick(wanted, [](DocumentNumber) { return uint64_t{0}; });
-  }
-  for (size_t i = 0; i < contenders.size() && ranking_.size() + i < page_.count; ++i)
-    base::prefetch(documents[contenders[i].document].bytes);  // for its key
+  const std::span<const Contenders::Contender> contenders = contenders_.pick(
+      matches, scores, ranking_.last_if_full(), selection_.offset + selection_.count);
+  for (size_t i = 0; i < contenders.size() && ranking_.size() + i < selection_.count; ++i)
+    base::prefetch(index_.documents()[contenders[i].document].bytes);  // for its key
   for (size_t i = 0; i < contenders.size() && budget_.status().ok(); ++i)
     rank(result_of(contenders[i].document, scores, NAN), ranking_);
 }
 
 Result Search::result_of(DocumentNumber document, PageScores* scores, double nearest_distance) {
-  Result result{document, index_->documents().stamp_of(document),
+  Result result{document, index_.documents().stamp_of(document),
                 scores == nullptr ? 0 : score_of(document, *scores)};
-  const Field* const sort_field = page_.sort_field;
+  const Field* const sort_field = selection_.sort_field;
   if (!request_.distances.empty() || (sort_field && sort_field->type != FieldType::kNumeric))
     result.more = std::make_unique<Result::More>();
   for (const VectorQuery* query : request_.distances) {
     double distance = nearest_distance;
     if (query->is_range()) {
-      const VectorStore& store = index_->vectors(*query->field).store();
+      const VectorStore& store = index_.vectors(*query->field).store();
       budget_.spend(VectorStore::steps_for(store.vectors_of(document).size()));
       distance = store.distance(query->vector.data(), document, document);
       if (distance > query->radius) distance = NAN;
@@ -292,13 +241,8 @@ Result Search::result_of(DocumentNumber document, PageScores* scores, double nea
   return result;
 }
 
-inline double Search::score_before_distance(DocumentNumber document, PageScores& scores) const {
-  const double score = context_.scorer.of_document(document, scores[document]);
-  return std::isnan(score) ? 0 : score;  // weights have overflowed
-}
-
 double Search::score_of(DocumentNumber document, PageScores& scores) {
-  const double score = score_before_distance(document, scores);
+  const double score = context_.scorer.of_document(document, scores[document]);
   if (!context_.scorer.divides_by_distance()) return score;
   // The distance takes reading the key's words, and can only lower a positive score.
   const Result* const last = ranking_.last_if_full();
@@ -311,17 +255,17 @@ double Search::score_of(DocumentNumber document, PageScores& scores) {
 void Search::find_sort_key(const Field& field, Result& result) {
   budget_.spend(8);
   if (field.type == FieldType::kNumeric) {
-    result.sort_number = index_->numbers(field).first_number_of(result.document);
+    result.sort_number = index_.numbers(field).first_number_of(result.document);
     return;
   }
-  const std::string_view extract = index_->documents()[result.document].extract();
+  const std::string_view extract = index_.documents()[result.document].extract();
   const size_t at = field.number;
   std::optional<std::string>& text = result.more->sort_text;
   if (field.sortable) {
     text = sort_text_in(extract, at);
   } else if (!has_failed_in(extract, at)) {
     const IndexedValue stored = values_.value_of(result.document);
-    budget_.spend(32 + (index_->definition().is_on_json() ? stored.entry.value_bytes() / 16 : 0));
+    budget_.spend(32 + (index_.definition().is_on_json() ? stored.entry.value_bytes() / 16 : 0));
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (!text.has_value()) text = value;
     });
@@ -351,7 +295,7 @@ Match Search::match() {
 
 bool Search::release() {
   constexpr size_t kItems = 512;
-  leave_index();
+  stop_reading();
   return nearest_.release(kItems) || ranking_.release(kItems) || values_.release(kItems);
 }
 

@@ -25,7 +25,7 @@
 namespace kvorum::search {
 
 // Which matches are wanted. Without a field or a distance, KNN gives the nearest first.
-struct Page {
+struct Selection {
   bool by_score = false;  // or by age, if nothing else is given
   const Field* sort_field = nullptr;
   std::optional<size_t> sort_distance = {};  // among QueryRequest::distance_names
@@ -39,12 +39,10 @@ struct Page {
 class Search final : public MatchStream, IndexReader {
  public:
   // The request and the budget outlive it. If the index goes first, the budget gets an error.
+  // `ahead`: what is known of the query's patterns. They are expanded at once otherwise.
   // REQUIRES: the index is ready, and up to date with the keyspace.
-  Search(const QueryRequest& request, const Page& page, Index& index,
-         const storage::Keyspace& keyspace, QueryBudget& budget);
-  ~Search() override { leave_index(); }
-  Search(const Search&) = delete;
-  Search& operator=(const Search&) = delete;
+  Search(const QueryRequest& request, const Selection& selection, Index& index,
+         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* ahead = nullptr);
 
   // For a key that the index shows with another value than the keyspace has.
   void use_value(const storage::Entry& entry);
@@ -64,8 +62,6 @@ class Search final : public MatchStream, IndexReader {
 
   void value_changes(DocumentNumber document, const storage::Entry& entry) override;
   void document_changes(DocumentNumber document, bool is_removed) override;
-  void index_dropped() override;
-  void leave_index();
 
   // Does the rest of the phase, and goes to the next one. False: it has paused.
   bool run_phase();
@@ -80,22 +76,18 @@ class Search final : public MatchStream, IndexReader {
   size_t judge(DocumentPage& candidates);
   size_t judge(DocumentNumber candidate);
   void rank_matches(const DocumentPage& matches, PageScores* scores);
-  [[nodiscard]] RankKey key_of(const Result& result) const;
-  [[nodiscard]] uint64_t age_key(storage::Hlc stamp) const;
   // `scores`: from the matchers; null if none is needed.
   [[nodiscard]] Result result_of(DocumentNumber document, PageScores* scores,
                                  double nearest_distance);
-  [[nodiscard]] double score_before_distance(DocumentNumber document, PageScores& scores) const;
   [[nodiscard]] double score_of(DocumentNumber document, PageScores& scores);
   void find_sort_key(const Field& field, Result& result);
   void rank(Result result, Ranking& ranking);
   void drop(DocumentNumber document);
 
   const QueryRequest& request_;
-  const Page page_;
+  const Selection selection_;
   const Order order_;
-  Index* index_;  // null once it has gone
-  QueryBudget& budget_;
+  const Index& index_;
   KeptValues values_;
   std::optional<Stemmer> other_stemmer_;
   QueryContext context_;

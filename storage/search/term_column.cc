@@ -43,6 +43,7 @@ TermNumber TermColumn::find_or_add(std::string_view term) {
   insert_numbered(dictionary_, term, number);
   if (const std::string name = stem_row_name(term); !name.empty())
     insert_numbered(stems_, name, number);
+  for (IndexReader* reader : readers_) reader->term_added(*this, number);
   return number;
 }
 
@@ -66,14 +67,26 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
       loop.step();
     });
   };
+  const TermCell first_old = {from.bytes.substr(0, TermTable::kMaxPrefetched * sizeof(TermNumber))};
+  first_old.for_each_term([this](TermNumber number, const Occurrences&) {
+    prefetch_bytes(&terms_[number], sizeof(TermTable::Term));
+  });
   count(to, &Tally::after);
   count(from, &Tally::before);
   uint64_t highest_frequency = 0;
-  for (const auto& [before, after, term, number] : tallies) {
-    loop.step();
-    term->tally_at = 0;
-    highest_frequency = std::max(highest_frequency, after.frequency);
-    if (before == after) continue;
+  const auto unchanged = std::ranges::remove_if(tallies, [&](const Tally& each) {
+    each.term->tally_at = 0;
+    highest_frequency = std::max(highest_frequency, each.after.frequency);
+    return each.before == each.after;
+  });
+  tallies.erase(unchanged.begin(), unchanged.end());
+  // The postings of a later term are on their way while those of this one change.
+  constexpr size_t kAhead = 4;
+  for (size_t i = 0; i < tallies.size() + 2 * kAhead; ++i, loop.step()) {
+    if (i < tallies.size()) tallies[i].term->postings.prefetch_blocks();
+    if (i - kAhead < tallies.size()) tallies[i - kAhead].term->postings.prefetch_postings(document);
+    if (i < 2 * kAhead) continue;
+    const auto& [before, after, term, number] = tallies[i - 2 * kAhead];
     if (after.frequency != 0) {
       posting_count_ += before.frequency == 0 ? 1 : 0;
       term->postings.put(Posting::of(document, after), terms_.array_bytes());
@@ -87,6 +100,7 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
 }
 
 void TermColumn::remove_term(TermNumber number) {
+  for (IndexReader* reader : readers_) reader->term_goes(*this, number);
   const std::string_view term = terms_[number].view();
   erase_named(dictionary_, term);
   if (const std::string name = stem_row_name(term); !name.empty()) erase_named(stems_, name);

@@ -6,11 +6,13 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "storage/search/extract.h"
+#include "storage/search/index_reader.h"
 #include "storage/search/stemmer.h"
 #include "storage/search/term_table.h"
 #include "storage/values/tree.h"
@@ -22,10 +24,12 @@ class TermColumn {
   // Returns false to stop. The view is valid until the column changes.
   using VisitTerm = absl::FunctionRef<bool(std::string_view term, TermNumber number)>;
 
-  // With a stemmer, which outlives the column, words are also found by their stems.
-  explicit TermColumn(uint64_t hash_seed, Stemmer* stemmer = nullptr)
-      : stemmer_(stemmer), terms_(hash_seed) {}
+  // With a stemmer, words are also found by their stems. It and the list outlive the column.
+  TermColumn(uint64_t hash_seed, const IndexReader::List& readers, Stemmer* stemmer = nullptr)
+      : readers_(readers), stemmer_(stemmer), terms_(hash_seed) {}
 
+  // As TermTable::prefetch().
+  void prefetch(std::span<const std::string_view> terms) const { terms_.prefetch(terms); }
   // The next replace() has to give a new term its first posting.
   TermNumber find_or_add(std::string_view term);
   // `from` and `to`: the document's cells of terms. Returns the highest frequency in `to`.
@@ -34,6 +38,7 @@ class TermColumn {
   [[nodiscard]] std::optional<TermNumber> find(std::string_view term) const {
     return terms_.find(term);
   }
+  [[nodiscard]] bool has(TermNumber term) const { return postings(term).size() != 0; }
   // REQUIRES: a document has the term.
   [[nodiscard]] std::string_view text_of(TermNumber term) const { return terms_[term].view(); }
   // These two visit in the order of the terms.
@@ -59,6 +64,7 @@ class TermColumn {
   // The name of its row in stems_; empty if it has none.
   std::string stem_row_name(std::string_view word) const;
 
+  const IndexReader::List& readers_;
   Stemmer* stemmer_;
   TermTable terms_;
   uint64_t posting_count_ = 0;

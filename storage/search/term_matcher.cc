@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
-#include "base/text.h"
+#include "storage/search/expansions.h"
 #include "storage/search/limits.h"
 #include "storage/search/term_patterns.h"
 
@@ -83,9 +83,7 @@ class TermMatcher final : public Matcher {
 TermMatcher::TermMatcher(const Query& query, QueryContext& context)
     : query_(query),
       context_(context),
-      column_(query.kind == Query::Kind::kWord  ? context.index.words()
-              : query.kind == Query::Kind::kTag ? context.index.tags(*query.field)
-                                                : context.index.missing_fields()),
+      column_(column_of(query, context.index)),
       groups_{{is_of_words() ? query.text_fields : kAllTextFields}} {
   if (query.kind == Query::Kind::kMissing) add_exact(query.field->name);
   for (const TermPattern& pattern : query.terms) add_pattern(pattern);
@@ -94,7 +92,10 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
               query.text_fields & context.index.definition().stemmed_fields);
   }
   std::erase_if(groups_, [](const Group& group) { return group.terms.empty(); });
-  for (Group& group : groups_) std::ranges::sort(group.terms, {}, &Term::number);
+  for (Group& group : groups_) {
+    if (!std::ranges::is_sorted(group.terms, {}, &Term::number))
+      std::ranges::sort(group.terms, {}, &Term::number);
+  }
 }
 
 bool TermMatcher::add_to_last_group(TermNumber number) {
@@ -109,15 +110,14 @@ void TermMatcher::add_exact(std::string_view text) {
 }
 
 void TermMatcher::add_pattern(const TermPattern& pattern) {
-  if (pattern.kind == TermPattern::Kind::kExact || pattern.kind == TermPattern::Kind::kStemmed)
-    return add_exact(pattern.text);
-  visit_matching_terms(column_, pattern, context_.budget, [&](TermNumber number) {
-    if (++context_.expansions > kMaxExpansions) {
-      context_.budget.fail(absl::OutOfRangeError(base::concat(
-          "ERR the patterns of a query may match at most ", kMaxExpansions, " words and tags")));
-    }
+  if (!pattern.is_expanded()) return add_exact(pattern.text);
+  QueryBudget& budget = context_.budget;
+  const auto add = [&](TermNumber number) {
+    if (++context_.expanded_terms > kMaxExpansions) budget.fail(too_many_expansions());
     add_to_last_group(number);
-  });
+  };
+  if (context_.ahead == nullptr || !context_.ahead->visit(column_, pattern, budget, add))
+    PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, add);
 }
 
 // As in Redis, the other forms count as one word, and the stem as another.
@@ -145,6 +145,7 @@ bool TermMatcher::mark(DocumentSet& candidates) {
     for (; marked_terms_ < terms.size(); ++marked_terms_, next_to_mark_ = 0) {
       for (PostingList::Cursor cursor(column_.postings(terms[marked_terms_].number), next_to_mark_);
            !cursor.at_end(); cursor.skip(cursor.run().size())) {
+        cursor.prefetch_next_run();
         for (const Posting& posting : cursor.run()) candidates.add(posting.document);
         next_to_mark_ = cursor.run().back().document + 1;
         context_.budget.spend(kStepsPerLookup + cursor.run().size());
@@ -207,6 +208,7 @@ void TermMatcher::find_by_postings(const Group& group, Term& term, const Finding
     return;
   }
   while (!cursor.at_end() && cursor.document() <= back) {
+    cursor.prefetch_next_run();
     std::span<const Posting> run = cursor.run();
     if (run.back().document > back) run = run.first(PostingList::count_below(run, back + 1));
     context_.budget.spend(run.size());
@@ -236,9 +238,16 @@ void TermMatcher::find_by_extract(Group& group, DocumentNumber document, const F
 
 void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Posting> postings,
                               const Finding& finding) {
-  // A loop without a branch, as it is a toss-up whether a document is a candidate.
+  const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
+  const auto first_fields = static_cast<uint8_t>(group.fields);
+  // Loops without a branch, as it is a toss-up whether a document is a candidate.
   std::array<Posting, PostingList::kBlockPostings + 1> buffer;
   size_t count = 0;
+  if (finding.scores == nullptr && (!are_words || group.fields == kAllTextFields)) {
+    for (const Posting& posting : postings)
+      finding.found.add(posting.document, finding.candidates.has(posting.document));
+    return;
+  }
   for (const Posting& posting : postings) {
     buffer[count] = posting;
     count += finding.candidates.has(posting.document) ? 1 : 0;
@@ -247,8 +256,6 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
   if (finding.scores != nullptr && std::isnan(term.factor))
     term.factor =
         query_.weight * scorer.rarity(group.documents != 0 ? group.documents : term.documents);
-  const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
-  const auto first_fields = static_cast<uint8_t>(group.fields);
   for (const Posting& posting : std::span(buffer).first(count)) {
     const DocumentNumber document = posting.document;
     uint64_t frequency = posting.frequency;

@@ -56,8 +56,10 @@ bool is_stray_byte(std::string_view letter) {
   return letter.size() == 1 && static_cast<unsigned char>(letter[0]) >= 0x80;
 }
 
+}  // namespace
+
 // Compares terms with a fuzzy word by Levenshtein's distance, a row for each letter of the term.
-class FuzzyWord {
+class PatternScan::FuzzyWord {
  public:
   explicit FuzzyWord(const TermPattern& pattern) : most_edits_(pattern.distance) {
     for (std::string_view text = pattern.text; !text.empty();
@@ -116,39 +118,46 @@ class FuzzyWord {
   std::string next_viable_;
 };
 
-void visit_near_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& budget,
-                      absl::FunctionRef<void(TermNumber)> visit) {
-  // A search from the dictionary's root takes as long as passing over so many terms.
-  constexpr int kTermsPerSearch = 24;
-  FuzzyWord word(pattern);
-  for (bool has_more = true; has_more && budget.spend(kTreeSteps);) {
-    has_more = false;
-    int passed = 0;
-    column.visit_from(std::string(word.next_viable()),
-                      [&](std::string_view term, TermNumber number) {
-                        if (term < word.next_viable()) {
-                          has_more = ++passed == kTermsPerSearch;
-                          return !has_more;
-                        }
-                        passed = 0;
-                        if (word.is_near(term, budget)) visit(number);
-                        return budget.spend();
-                      });
-  }
+PatternScan::PatternScan(const TermPattern& pattern)
+    : pattern_(pattern),
+      fuzzy_(pattern.kind == TermPattern::Kind::kFuzzy ? std::make_unique<FuzzyWord>(pattern)
+                                                       : nullptr),
+      prefix_(fuzzy_ == nullptr ? fixed_prefix_of(pattern.text) : std::string()),
+      next_(prefix_) {}
+
+PatternScan::~PatternScan() = default;
+
+bool PatternScan::matches(std::string_view term, QueryBudget& budget) {
+  return fuzzy_ != nullptr ? fuzzy_->is_near(term, budget)
+                           : matches_wildcard(pattern_.text, term, budget);
 }
 
-}  // namespace
-
-void visit_matching_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& budget,
+bool PatternScan::proceed(const TermColumn& column, bool may_pause, QueryBudget& budget,
                           absl::FunctionRef<void(TermNumber)> visit) {
-  if (pattern.kind == TermPattern::Kind::kFuzzy)
-    return visit_near_terms(column, pattern, budget, visit);
-  const std::string prefix = fixed_prefix_of(pattern.text);
-  column.visit_from(prefix, [&](std::string_view term, TermNumber number) {
-    if (!term.starts_with(prefix)) return false;
-    if (matches_wildcard(pattern.text, term, budget)) visit(number);
-    return budget.spend();
-  });
+  // A search from the dictionary's root takes as long as passing over so many terms.
+  constexpr int kTermsPerSearch = 24;
+  const auto must_stop = [&] { return may_pause ? budget.must_pause() : !budget.status().ok(); };
+  while (!is_done_ && !must_stop()) {
+    is_done_ = true;
+    const auto stop_before = [this](std::string_view term) {
+      next_ = term;
+      return is_done_ = false;
+    };
+    std::string_view viable;
+    int passed = 0;
+    column.visit_from(std::string(next_), [&](std::string_view term, TermNumber number) {
+      if (term < viable) return ++passed < kTermsPerSearch || stop_before(viable);
+      if (!term.starts_with(prefix_)) return false;
+      if (must_stop()) return stop_before(term);
+      passed = 0;
+      if (matches(term, budget)) visit(number);
+      if (fuzzy_ != nullptr) viable = fuzzy_->next_viable();
+      budget.spend();
+      return true;
+    });
+    budget.spend(kTreeSteps);
+  }
+  return is_done_;
 }
 
 }  // namespace kvorum::search

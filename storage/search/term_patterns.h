@@ -1,6 +1,10 @@
 // Finds the words and tags that a wildcard or a fuzzy word stands for (query.h). One thread.
 #pragma once
 
+#include <memory>
+#include <string>
+#include <string_view>
+
 #include "absl/functional/function_ref.h"
 #include "storage/search/query.h"
 #include "storage/search/query_budget.h"
@@ -8,8 +12,25 @@
 
 namespace kvorum::search {
 
-// REQUIRES: the pattern is kWildcard or kFuzzy.
-void visit_matching_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& budget,
-                          absl::FunctionRef<void(TermNumber)> visit);
+class PatternScan {
+ public:
+  // REQUIRES: the pattern is_expanded(), and outlives this.
+  explicit PatternScan(const TermPattern& pattern);
+  ~PatternScan();
+
+  [[nodiscard]] bool matches(std::string_view term, QueryBudget& budget);
+  // Goes on through the column's dictionary, and visits the terms that match. False: it has paused.
+  bool proceed(const TermColumn& column, bool may_pause, QueryBudget& budget,
+               absl::FunctionRef<void(TermNumber)> visit);
+
+ private:
+  class FuzzyWord;
+
+  const TermPattern& pattern_;
+  const std::unique_ptr<FuzzyWord> fuzzy_;
+  const std::string prefix_;  // of all terms that match
+  std::string next_;          // the terms before it have been looked at
+  bool is_done_ = false;
+};
 
 }  // namespace kvorum::search

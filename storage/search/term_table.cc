@@ -1,5 +1,6 @@
 #include "storage/search/term_table.h"
 
+#include <array>
 #include <bit>
 #include <utility>
 
@@ -27,6 +28,34 @@ std::optional<TermNumber> TermTable::find(std::string_view text) const {
     number = term.next;
   }
   return std::nullopt;
+}
+
+void TermTable::prefetch(std::span<const std::string_view> texts) const {
+  if (size_ == 0) return;
+  struct Lookup {
+    uint32_t hash;
+    const TermNumber* link;
+  };
+  std::array<Lookup, kMaxPrefetched> lookups;
+  size_t count = 0;
+  for (const std::string_view text : texts) {
+    const uint32_t hash = hash_of(text);
+    lookups[count] = {hash, &buckets_[bucket_of(hash)]};
+    base::prefetch(lookups[count++].link);
+  }
+  // Each round takes one step along the chains that have not reached their term.
+  while (count != 0) {
+    for (const Lookup& each : std::span(lookups).first(count)) {
+      if (*each.link != kNone) prefetch_bytes(&terms_[*each.link], sizeof(Term));
+    }
+    for (const Lookup each : std::span(lookups).first(std::exchange(count, 0))) {
+      if (*each.link == kNone) continue;
+      const Term& term = terms_[*each.link];
+      base::prefetch(term.view().data());
+      lookups[count] = {each.hash, &term.next};
+      count += term.text.hash == each.hash ? 0 : 1;
+    }
+  }
 }
 
 void TermTable::link(TermNumber number) {

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "storage/search/compact_array.h"
@@ -16,6 +17,8 @@ namespace kvorum::search {
 
 class TermTable {
  public:
+  static constexpr size_t kMaxPrefetched = 48;
+
   struct Text : CompactArray<char> {
     uint32_t hash = 0;
   };
@@ -34,6 +37,9 @@ class TermTable {
   TermTable& operator=(const TermTable&) = delete;
 
   [[nodiscard]] std::optional<TermNumber> find(std::string_view text) const;
+  // Makes find() quick for these, by waiting for the memory of all at once.
+  // REQUIRES: at most kMaxPrefetched.
+  void prefetch(std::span<const std::string_view> texts) const;
   // REQUIRES: the text is not there.
   TermNumber add(std::string_view text);
   // Its number is used again. REQUIRES: it has no postings.

@@ -58,6 +58,12 @@ void Tree::drop(Node* node) {
   ::operator delete(node, sizeof(Node) + node->capacity);
 }
 
+Tree::SharedLeaf Tree::share_leaf(const Place& place) {
+  if (place.levels_ == 0) return nullptr;
+  place.leaf()->references.fetch_add(1, std::memory_order_relaxed);
+  return SharedLeaf(place.leaf());
+}
+
 Tree::Tree(const Tree& other)
     : Elements(other), memory_bytes_(other.memory_bytes_), keeps_one_leaf_(other.keeps_one_leaf_) {
   if (root_ != nullptr) root_->references.fetch_add(1, std::memory_order_relaxed);

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string_view>
 
@@ -25,6 +26,14 @@ struct Relocation;
 class Tree : public Elements {
  public:
   static constexpr size_t kLeafBytes = 1008;  // with its header a size class of the allocator
+  // Holds a leaf as a copy of its tree would, so its bytes neither change nor move.
+  struct DropLeaf {
+    void operator()(TreeNode* leaf) const { drop(leaf); }
+  };
+  using SharedLeaf = std::unique_ptr<TreeNode, DropLeaf>;
+  // Null if the place is in no tree.
+  [[nodiscard]] static SharedLeaf share_leaf(const Place& place);
+
   // Whether rows of this size in all belong into one leaf.
   [[nodiscard]] bool fit_in_leaf(size_t bytes, size_t rows) const;
 

@@ -54,7 +54,7 @@ void check_fuzzed_query(Arguments arguments, Index& index, const storage::Keyspa
   const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
   if (!request.ok()) return;
   QueryBudget budget(short_patience());
-  Search search(*request, request->page, index, keyspace, budget);
+  Search search(*request, request->selection, index, keyspace, budget);
   std::set<std::string_view> keys;
   while (search.advance() == Pull::kItem) {
     CHECK(keys.insert(search.match().value.entry.key()).second);
@@ -66,7 +66,7 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
   const absl::StatusOr<AggregatePlan> plan = parse_aggregate(arguments, index.definition());
   if (!plan.ok()) return;
   QueryBudget budget(short_patience());
-  Search search(plan->request, page_for(*plan), index, keyspace, budget);
+  Search search(plan->request, selection_for(*plan), index, keyspace, budget);
   Pipeline pipeline(*plan, search, budget, 1);
   while (pipeline.advance() == Pull::kItem)
     pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });

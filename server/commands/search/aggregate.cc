@@ -36,11 +36,12 @@ std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
 
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
  public:
-  AggregateJob(Node& node, search::Index& index, search::AggregatePlan plan)
-      : QueryJob(node, plan.request.timeout_ms),
-        searches_(node.index_upkeep().long_searches()),
+  AggregateJob(CommandContext& context, search::Index& index, search::AggregatePlan plan)
+      : QueryJob(context.node, plan.request.timeout_ms),
+        searches_(context.node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
-        search_(plan_.request, search::page_for(plan_), index, node.keyspace(), budget_),
+        search_(plan_.request, search::selection_for(plan_), index, context.node.keyspace(),
+                budget_, take_over_patterns(context.session)),
         pipeline_(plan_, search_, budget_, task_.host.random()),
         wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {}
 
@@ -167,7 +168,7 @@ void ft_aggregate_command(CommandContext& context) {
   ShownValues shown;
   if (!leave_out_expired(context, *named, &shown)) return;
   const auto job =
-      searches.share(std::make_unique<AggregateJob>(context.node, *named->index, *std::move(plan)));
+      searches.share(std::make_unique<AggregateJob>(context, *named->index, *std::move(plan)));
   for (const storage::Entry* entry : shown) job->search().use_value(*entry);
   if (with_cursor) job->open_cursor(named->name);
   QueryJob::run(context, job);

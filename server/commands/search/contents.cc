@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
+#include "storage/search/aggregate/value.h"
 #include "storage/search/numbers.h"
 #include "storage/search/path_values.h"
 
@@ -31,11 +32,8 @@ void reply_as_scalar(resp::ReplyWriter& reply, std::string_view value) {
 
 // A text that is no number is returned as it is.
 void reply_as_number(resp::ReplyWriter& reply, std::string_view text) {
-  // An id of 19 digits keeps them all.
-  if (const auto integer = base::parse_integer<int64_t>(text))
-    return reply.bulk(std::to_string(*integer));
-  const std::optional<double> number = search::parse_real(text);
-  number.has_value() ? reply.bulk(search::text_of_stored(*number)) : reply.bulk(text);
+  const std::optional<search::Value> number = search::stored_number_in(text);
+  number.has_value() ? reply.bulk(text_of(*number)) : reply.bulk(text);
 }
 
 }  // namespace
@@ -44,7 +42,7 @@ SearchContents::SearchContents(const search::Definition& definition, const searc
                                search::QueryBudget& budget)
     : definition_(definition), request_(request), budget_(budget) {
   if (!request.with_content) return;
-  const search::Field* const sort_by = request.page.sort_field;
+  const search::Field* const sort_by = request.selection.sort_field;
   if (!request.returned.has_value()) {
     for (const std::string& name : request.distance_names) add_column(name, name);
     if (sort_by != nullptr) {

@@ -65,14 +65,13 @@ using KeyVisitor = absl::FunctionRef<void(std::string_view key)>;
 // False: the index does not know all its keys, or was given up meanwhile.
 bool visit_keys_in_index(CommandContext& context, const search::NamedIndex& named,
                          KeyVisitor visit) {
-  using State = search::Document::State;
   if (named.stage < search::NamedIndex::Stage::kReading) return false;
   base::LongLoop loop;
   std::string key;  // `visit` may refresh the index
   for (search::DocumentNumber number = 0; named.index != nullptr; ++number, loop.step()) {
     const search::Documents& documents = named.index->documents();
     if (number >= documents.end() || context.keys.refused()) return true;
-    if (documents[number].state == State::kFree) continue;
+    if (documents[number].is_free()) continue;
     key = documents[number].key();
     loop.step_over(key.size());
     visit(key);

@@ -3,15 +3,26 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/long_work.h"
 #include "server/engine/dispatch/late_read.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/search/pattern_job.h"
 
 namespace kvorum::server {
 
 QueryJob::QueryJob(Node& node, uint64_t timeout_ms)
     : SlicedQuery(node.tasks(), timeout_ms, !node.index_upkeep().long_searches().holds_memory()) {}
+
+search::Expansions* QueryJob::take_over_patterns(const Session& session) {
+  PatternJob* const patterns = session.reads.patterns.get();
+  if (patterns == nullptr) return nullptr;
+  CHECK(patterns->is_done());
+  count_earlier_work(patterns->worked_us());
+  budget_.fail(patterns->status());
+  return status().ok() ? &patterns->expansions() : nullptr;
+}
 
 void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job) {
   job->protocol_ = context.reply.protocol();
@@ -44,6 +55,13 @@ void QueryJob::row_written(size_t elements) {
   if (grows_soon && budget_.may_allocate(2 * rows_.size())) base::reserve_long(rows_, rows_.size());
 }
 
+void QueryJob::reply_bare_rows(CommandContext& context) {
+  if (context.reply.has_room(rows_.size()))
+    base::append_long(context.session.output.buffer(), rows_);
+  std::string().swap(rows_);
+  row_count_ = elements_ = counted_bytes_ = 0;
+}
+
 void QueryJob::reply_rows(CommandContext& context, uint64_t total) {
   resp::ReplyWriter& reply = context.reply;
   const bool in_maps = protocol_ == resp::Protocol::kResp3;
@@ -59,9 +77,7 @@ void QueryJob::reply_rows(CommandContext& context, uint64_t total) {
     reply.array(1 + elements_);
     reply.integer(static_cast<int64_t>(total));
   }
-  if (reply.has_room(rows_.size())) base::append_long(context.session.output.buffer(), rows_);
-  std::string().swap(rows_);
-  row_count_ = elements_ = counted_bytes_ = 0;
+  reply_bare_rows(context);
   if (!in_maps) return;
   reply.simple_string("total_results");
   reply.integer(static_cast<int64_t>(total));

@@ -8,6 +8,7 @@
 
 #include "server/engine/command/command.h"
 #include "server/engine/search/sliced_query.h"
+#include "storage/search/expansions.h"
 
 namespace kvorum::server {
 
@@ -20,6 +21,9 @@ class QueryJob : public SlicedQuery {
   static void run(CommandContext& context, const std::shared_ptr<QueryJob>& job);
 
  protected:
+  // What is known of the command's patterns; null if nothing. If that job has failed, so does this.
+  [[nodiscard]] search::Expansions* take_over_patterns(const Session& session);
+
   // Writes the whole reply. REQUIRES: it is complete.
   virtual void reply(CommandContext& context) = 0;
 
@@ -27,7 +31,9 @@ class QueryJob : public SlicedQuery {
   // Call it after each row, with its elements in the array of a RESP2 reply.
   void row_written(size_t elements);
   [[nodiscard]] size_t row_count() const { return row_count_; }
-  // The rows so far, with the first number of the reply. It forgets them.
+  // Only the rows so far. It forgets them.
+  void reply_bare_rows(CommandContext& context);
+  // The rows so far, with the first number of the reply.
   void reply_rows(CommandContext& context, uint64_t total);
 
  private:

@@ -24,7 +24,8 @@ class SearchJob final : public QueryJob {
         keys_(context.keys),
         touches_(!context.session.settings.no_touch),
         request_(std::move(request)),
-        search_(request_, request_.page, index, context.keys.keyspace(), budget_),
+        search_(request_, request_.selection, index, context.keys.keyspace(), budget_,
+                take_over_patterns(context.session)),
         contents_(index.definition(), request_, budget_) {}
 
   search::Search& search() { return search_; }
@@ -55,12 +56,12 @@ void SearchJob::write_row() {
     if (in_maps) reply.simple_string(text);
   };
   const size_t parts =
-      size_t{1} + request_.page.with_scores + request_.with_sort_keys + request_.with_content;
+      size_t{1} + request_.selection.with_scores + request_.with_sort_keys + request_.with_content;
   const search::Match match = search_.match();
   if (in_maps) reply.map(parts + 1);
   name("id");
   reply.bulk(match.value.entry.key());
-  if (request_.page.with_scores) {
+  if (request_.selection.with_scores) {
     name("score");
     reply.real(match.score);
   }
@@ -80,7 +81,7 @@ void SearchJob::write_row() {
 
 void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
   const search::Result& result = search_.result();
-  const std::optional<size_t> distance = request_.page.sort_distance;
+  const std::optional<size_t> distance = request_.selection.sort_distance;
   if (distance.has_value() && !std::isnan(result.more->distances[*distance]))
     return reply.bulk(
         base::concat("#", search::text_of_computed(result.more->distances[*distance])));

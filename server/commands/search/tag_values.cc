@@ -1,9 +1,37 @@
 // FT.TAGVALS.
-#include "server/commands/long_reply.h"
+#include <memory>
+
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/commands/search/query_job.h"
+#include "storage/search/term_listing.h"
 
 namespace kvorum::server {
+namespace {
+
+class TagValuesJob final : public QueryJob {
+ public:
+  TagValuesJob(Node& node, search::Index& index, const search::Field& field)
+      : QueryJob(node, /*timeout_ms=*/0), listing_(index, index.tags(field), budget_) {}
+
+  bool release() override { return false; }
+
+ private:
+  bool proceed() override {
+    return listing_.proceed([this](std::string_view tag) {
+      row_writer().bulk(tag);
+      row_written(1);
+    });
+  }
+  void reply(CommandContext& context) override {
+    context.reply.set(row_count());
+    reply_bare_rows(context);
+  }
+
+  search::TermListing listing_;
+};
+
+}  // namespace
 
 // FT.TAGVALS index field
 void ft_tagvals_command(CommandContext& context) {
@@ -13,13 +41,7 @@ void ft_tagvals_command(CommandContext& context) {
   if (field == nullptr) return context.reply.error("No such field");
   if (field->type != search::FieldType::kTag) return context.reply.error("Not a tag field");
   if (!leave_out_expired(context, *named)) return;
-  const search::TermColumn& tags = named->index->tags(*field);
-  context.reply.set(tags.term_count());
-  LongReply room(context);
-  tags.visit_from({}, [&](std::string_view tag, search::TermNumber) {
-    context.reply.bulk(tag);
-    return room.make_room();
-  });
+  QueryJob::run(context, std::make_shared<TagValuesJob>(context.node, *named->index, *field));
 }
 
 }  // namespace kvorum::server

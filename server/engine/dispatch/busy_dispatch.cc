@@ -57,7 +57,7 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
     }
     if (shuts_down || !(command->flags & kAllowBusy)) refusal = node.scripts().busy_error();
   }
-  session.reads.wait.reset();
+  session.reads.command_done();
   if (refusal) {
     node.dispatch().refuse(session, command, refusal);
   } else if (session.multi.open && !runs_inside_multi(*command)) {

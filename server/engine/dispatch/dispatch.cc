@@ -68,10 +68,11 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
   return node.eviction().make_room() || !writes(session, command);
 }
 
-bool waits_for_background_work(Node& node, const Session& session, const Invocation& invocation) {
+bool waits_for_background_work(Node& node, Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
   return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
+         node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
@@ -174,9 +175,8 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   const Execution execution = node_.options().values().command_names.empty()
                                   ? execute_now(session, arguments)
                                   : execute_renamed(session, arguments);
-  // The command is done, so what it waited for does not matter to the next one.
   if (execution == Execution::kDone) {
-    if (session.reads.wait) session.reads.wait.reset();
+    session.reads.command_done();
     session.regions.round = 0;
   }
   return execution;
@@ -404,7 +404,7 @@ void Dispatch::call(CommandContext& context) {
   if (tracking_.anyone()) tracking_.command_ran(context);
   const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
-  account_for_call(context, duration_us,
+  account_for_call(context, duration_us + session.reads.waiting_work_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
   // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
   if ((begin_us >> 10) != ((begin_us + duration_us) >> 10)) base::keep_alive();

@@ -42,7 +42,7 @@ bool uses_unread_field(const search::NamedIndex& named, const Command& command,
   const auto request =
       search::parse_request(arguments.subspan(2), definition, query_defaults(options));
   return request.ok() &&
-         (request_uses_unread_field(named, *request) || is_unread(request->page.sort_field));
+         (request_uses_unread_field(named, *request) || is_unread(request->selection.sort_field));
 }
 
 }  // namespace

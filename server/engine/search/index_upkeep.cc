@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/search/index_readiness.h"
+#include "server/engine/search/pattern_job.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -190,6 +191,23 @@ bool IndexUpkeep::must_wait_for_receipt(const Session& session, const Command& c
   return std::ranges::any_of(session.multi.queued, [&](const QueuedCommand& queued) {
     return must_wait(*queued.command, queued.arguments);
   });
+}
+
+bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& command,
+                                         resp::Arguments arguments) {
+  std::shared_ptr<PatternJob>& job = session.reads.patterns;
+  if (job != nullptr) {
+    session.reads.waiting_work_us = job->worked_us();
+    return !job->is_done();
+  }
+  if (!(command.flags & command_flag::kReadsIndex) ||
+      !PatternJob::may_be_needed(command, arguments))
+    return false;
+  NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
+  if (named == nullptr || named->ready_fields == 0) return false;
+  job = PatternJob::create(task_, *named, command, arguments, !long_searches_.holds_memory());
+  if (job != nullptr) long_searches_.begin(job);
+  return job != nullptr && !job->is_done();
 }
 
 bool IndexUpkeep::must_wait_for_build(const Session& session, const Command& command,

@@ -32,6 +32,7 @@ class SlicedQuery {
  protected:
   // Goes on with the reply. False: it has paused.
   virtual bool proceed() = 0;
+  void count_earlier_work(int64_t us) { worked_us_ += us; }
   void begin_next_reply() {
     is_complete_ = false;
     worked_us_ = 0;

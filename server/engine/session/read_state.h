@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "storage/disk/types.h"
@@ -32,7 +33,16 @@ struct ReadWait {
   uint64_t withdrawal_marker = 0;
 };
 
+class PatternJob;
+
 struct ReadState {
+  // What the command has waited for does not matter to the next one.
+  void command_done() {
+    if (wait) wait.reset();
+    if (patterns == nullptr) return;
+    patterns.reset();
+    waiting_work_us = 0;
+  }
   void see(storage::Position position) { seen = std::max(seen, position); }
 
   // Newest record whose effects this client has seen, through any node: reads at this node wait
@@ -40,6 +50,8 @@ struct ReadState {
   // log or lost. Always the record's own position: positions of one history are ordered.
   storage::Position seen;
   std::optional<ReadWait> wait;
+  std::shared_ptr<PatternJob> patterns;  // of the search that is about to run
+  int64_t waiting_work_us = 0;           // of that job; it counts as the command's time
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
   // At a leader: a majority has answered since the commands up to this one arrived.

@@ -78,13 +78,6 @@ class Loader final : public Stage {
   Value of_text(std::string_view text) {
     return budget_.may_allocate(text.size()) ? Value::of_text(text) : Value();
   }
-  // Nullopt if it spells no number.
-  static std::optional<Value> of_number(std::string_view text) {
-    if (const auto integer = base::parse_integer<int64_t>(text))
-      return Value::of_stored_integer(*integer);
-    if (const std::optional<double> real = parse_real(text)) return Value::of_stored_number(*real);
-    return std::nullopt;
-  }
 
   const Steps& steps_;
   MatchStream& matches_;
@@ -118,7 +111,7 @@ Value Loader::of_hash_field(const Load& load, const IndexedValue& hash) {
   if (place.at_end()) return {};
   const std::string_view text = place.row().value;
   if (has_type(load, FieldType::kNumeric)) {
-    const std::optional<Value> number = of_number(text);
+    const std::optional<Value> number = stored_number_in(text);
     return number.has_value() ? *number : of_failed_field(load, of_text(text));
   }
   if (has_type(load, FieldType::kGeo) && !parse_point(text).has_value())

@@ -8,28 +8,28 @@ namespace kvorum::search {
 
 // A first step that only counts its groups needs one match of each. Other types than tags and texts
 // have values that are equal and yet shown differently, so there it matters which match is oldest.
-Page page_for(const AggregatePlan& plan) {
+Selection selection_for(const AggregatePlan& plan) {
   using aggregate::Load;
   using aggregate::Reducer;
-  Page page{.with_scores = plan.with_scores};
+  Selection selection{.with_scores = plan.with_scores};
   const std::vector<aggregate::Step>& steps = plan.steps.in_order;
   const auto* const group =
       steps.empty() ? nullptr : std::get_if<aggregate::GroupStep>(&steps.front());
   const auto counts = [](const Reducer& each) { return each.kind == Reducer::Kind::kCount; };
-  if (group == nullptr || !std::ranges::all_of(group->reducers, counts)) return page;
+  if (group == nullptr || !std::ranges::all_of(group->reducers, counts)) return selection;
   std::vector<ComparedField> fields;
   for (const Load& load : plan.steps.loads) {
     if (!std::ranges::contains(group->keys, load.slot)) continue;
     const bool of_hash = load.source == Load::Source::kHashField;
     if (load.field == nullptr || !(load.field->type == FieldType::kTag ||
                                    (of_hash && load.field->type == FieldType::kText))) {
-      return page;
+      return selection;
     }
     fields.push_back({load.field, of_hash && load.is_sortable &&
                                       (!load.is_named || load.field->sorts_as_written)});
   }
-  page.alike_in = std::move(fields);
-  return page;
+  selection.alike_in = std::move(fields);
+  return selection;
 }
 
 Pipeline::Pipeline(const AggregatePlan& plan, MatchStream& matches, QueryBudget& budget,

@@ -18,7 +18,7 @@
 namespace kvorum::search {
 
 // Which matches a Pipeline needs for the plan.
-[[nodiscard]] Page page_for(const AggregatePlan& plan);
+[[nodiscard]] Selection selection_for(const AggregatePlan& plan);
 
 class Pipeline {
  public:

@@ -62,6 +62,13 @@ std::string text_of(const Value& value) {
   return is_computed ? text_of_computed(value.number()) : text_of_stored(value.number());
 }
 
+std::optional<Value> stored_number_in(std::string_view text) {
+  // An id of 19 digits keeps them all.
+  if (const auto integer = base::parse_integer<int64_t>(text))
+    return Value::of_stored_integer(*integer);
+  return parse_real(text).transform(Value::of_stored_number);
+}
+
 std::optional<double> number_in(const Value& value) {
   constexpr size_t kLongestNumber = 1024;
   if (value.kind() == Value::Kind::kNumber) return value.number();

@@ -116,6 +116,9 @@ class ValueList {
 // A number or a text, as a reply has it. Empty for the other kinds.
 [[nodiscard]] std::string text_of(const Value& value);
 
+// Of a numeric field's value. Nullopt if it spells no number.
+[[nodiscard]] std::optional<Value> stored_number_in(std::string_view text);
+
 // Of a number, or of a text that spells one.
 [[nodiscard]] std::optional<double> number_in(const Value& value);
 

@@ -121,7 +121,7 @@ void GraphWalk::visit(Step step, const VectorGraph::Reader& graph, Offer offer,
   NodeNumber last = step.second;
   const VectorGraph::Node node = graph.node(last);
   std::optional<DocumentNumber> counted;
-  if (is_alive(node) && offer(node.document)) counted = node.document;
+  if (is_alive(last, node.document) && offer(node.document)) counted = node.document;
   if (node.next_copy != kNoNode) {
     // A copy may count in its place. Only a few are tried, as the walk may find nearer nodes.
     constexpr int kMostTries = 32;
@@ -159,7 +159,7 @@ std::optional<DocumentNumber> GraphWalk::offer_next_copy(NodeNumber& last,
   budget.spend(kStepsPerLookup);
   const NodeNumber next = graph.node(last).next_copy;
   const VectorGraph::Node copy = graph.node(next);
-  if (!is_alive(copy)) {
+  if (!is_alive(next, copy.document)) {
     graph.drop_next_copy(last);
     return std::nullopt;
   }
@@ -174,8 +174,8 @@ bool GraphWalk::needs_copies_at(double distance) const {
   return nearest_.size() < query_.count || (!nearest_.empty() && distance < nearest_.top().first);
 }
 
-bool GraphWalk::is_alive(const VectorGraph::Node& node) const {
-  return column_.linked()->dead_nodes == 0 || column_.is_alive(node);
+bool GraphWalk::is_alive(NodeNumber node, DocumentNumber document) const {
+  return column_.linked()->dead_nodes == 0 || column_.linked()->is_alive(node, document);
 }
 
 void GraphWalk::take_nearest(DocumentSet& documents) {

@@ -57,7 +57,7 @@ class GraphWalk {
   std::optional<DocumentNumber> offer_next_copy(NodeNumber& last, const VectorGraph::Reader& graph,
                                                 Offer offer, QueryBudget& budget);
   [[nodiscard]] bool needs_copies_at(double distance) const;
-  [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
+  [[nodiscard]] bool is_alive(NodeNumber node, DocumentNumber document) const;
   [[nodiscard]] bool costs_more_than_scan() const {
     return seen_.size() + offered_copies_ > most_nodes_;
   }

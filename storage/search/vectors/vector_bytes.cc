@@ -52,17 +52,15 @@ bool append_element(ElementType type, double number, std::string& out) {
 
 }  // namespace
 
-absl::Status append_vector(const VectorField& field, std::string_view value, bool is_json,
-                           std::string& out) {
-  if (!is_json) {
-    if (value.size() != field.bytes()) {
-      return absl::InvalidArgumentError(base::concat("Could not add vector with blob size ",
-                                                     value.size(), " (expected size ",
-                                                     field.bytes(), ")"));
-    }
-    out += value;
-    return absl::OkStatus();
-  }
+absl::Status check_vector_blob(const VectorField& field, std::string_view value) {
+  if (value.size() == field.bytes()) return absl::OkStatus();
+  return absl::InvalidArgumentError(base::concat("Could not add vector with blob size ",
+                                                 value.size(), " (expected size ", field.bytes(),
+                                                 ")"));
+}
+
+absl::Status append_json_vector(const VectorField& field, std::string_view value,
+                                std::string& out) {
   size_t count = 0;
   for (json::Children each(value); each.next(); ++count) {
     if (count >= field.dimensions) continue;

@@ -10,8 +10,9 @@
 
 namespace kvorum::search {
 
-// `value`: of a hash's field, or a JSON array. After an error `out` may have a part of it.
-absl::Status append_vector(const VectorField& field, std::string_view value, bool is_json,
-                           std::string& out);
+// Of a hash's field.
+absl::Status check_vector_blob(const VectorField& field, std::string_view value);
+// `value`: a JSON array. After an error `out` may have a part of it.
+absl::Status append_json_vector(const VectorField& field, std::string_view value, std::string& out);
 
 }  // namespace kvorum::search

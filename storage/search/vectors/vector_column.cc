@@ -13,38 +13,48 @@ size_t capacity_for(size_t nodes) { return nodes + nodes / 8; }
 
 }  // namespace
 
-void VectorColumn::replace(DocumentNumber document, std::string_view vectors) {
-  if (store_.vectors_of(document) == vectors) return;
-  VectorBlock old = store_.exchange(document, vectors);
+void VectorColumn::replace(DocumentNumber document, VectorBlock block) {
+  forget_move(document);
+  const std::string_view vectors = block.view(), present = store_.vectors_of(document);
+  if (vectors.data() == present.data()) return;
+  if (vectors == present) {
+    if (!block.is_shared() && !store_.block_of(document).is_shared()) return;
+    if (in_job_ == nullptr) return move_to(document, std::move(block));
+    moving_bytes_ += store_.block_of(document).held_bytes();
+    moves_[document] = std::move(block);
+    return;
+  }
+  VectorBlock old = store_.exchange(document, std::move(block));
   GraphState* keeper = nullptr;
   for (GraphState* linked : {current_.get(), replacement_.get()}) {
     if (linked == nullptr) continue;
-    const bool was_unlinked = linked->unlinked.erase(document);
-    if (!vectors.empty()) linked->unlinked.add(document);
-    if (old.size == 0 || (was_unlinked && !is_in_job(*linked, old))) continue;
-    linked->dead_nodes += old.size / store_.vector_bytes();
+    vectors.empty() ? linked->unlinked.erase(document) : linked->unlinked.add(document);
+    if (linked->first_nodes[document] == kNoNode) continue;
+    linked->first_nodes.set(document, kNoNode);
+    linked->dead_nodes += present.size() / store_.vector_bytes();
     keeper = linked;
   }
   if (keeper == nullptr) return;
-  keeper->dead_bytes += old.memory_bytes();
+  keeper->dead_bytes += old.held_bytes();
   keeper->dead_blocks.push_back(std::move(old));
 }
 
-bool VectorColumn::is_in_job(const GraphState& linked, const VectorBlock& block) const {
-  return in_job_ == &linked &&
-         std::ranges::count(job_nodes_, block.bytes.get(), &VectorGraph::Node::vector) != 0;
+void VectorColumn::move_to(DocumentNumber document, VectorBlock block) {
+  CHECK(in_job_ == nullptr && block.view().size() == store_.vector_bytes());
+  for (GraphState* linked : {current_.get(), replacement_.get()}) {
+    if (linked != nullptr && linked->first_nodes[document] != kNoNode)
+      linked->graph->set_vector(linked->first_nodes[document], block.view().data());
+  }
+  store_.exchange(document, std::move(block));
+}
+
+void VectorColumn::forget_move(DocumentNumber document) {
+  if (moves_.erase(document) != 0) moving_bytes_ -= store_.block_of(document).held_bytes();
 }
 
 const VectorColumn::GraphState* VectorColumn::linked() const {
   const bool grows = in_job_ == current_.get() && job_nodes_.empty();
   return current_ == nullptr || grows || current_->extent.nodes == 0 ? nullptr : current_.get();
-}
-
-// No other block can have the address of a dead one, as that is kept.
-bool VectorColumn::is_alive(const VectorGraph::Node& node) const {
-  const std::string_view vectors = store_.vectors_of(node.document);
-  return std::less_equal()(vectors.data(), node.vector) &&
-         std::less()(node.vector, vectors.data() + vectors.size());
 }
 
 std::unique_ptr<VectorColumn::GraphState> VectorColumn::new_graph() const {
@@ -113,16 +123,20 @@ LinkJob VectorColumn::begin_linking(GraphState& linked, size_t spare_bytes) {
     return [graph = linked.graph, capacity = linked.capacity] { graph->grow(capacity); };
   }
   linked.next_unlinked = from;
+  for (size_t i = nodes.size(); i-- > 0;)
+    linked.first_nodes.set(nodes[i].document, static_cast<NodeNumber>(linked.extent.nodes + i));
   job_nodes_ = nodes;
   return [graph = linked.graph, nodes = std::move(nodes)] { graph->link(nodes); };
 }
 
 void VectorColumn::end_job() {
   GraphState* const linked = std::exchange(in_job_, nullptr);
+  for (auto& [document, block] : std::exchange(moves_, {})) move_to(document, std::move(block));
+  moving_bytes_ = 0;
   if (job_nodes_.empty()) return;
   linked->extent = linked->graph->extent();
   for (const VectorGraph::Node& node : std::exchange(job_nodes_, {})) {
-    if (is_alive(node)) linked->unlinked.erase(node.document);
+    if (linked->first_nodes[node.document] != kNoNode) linked->unlinked.erase(node.document);
   }
 }
 
@@ -140,7 +154,7 @@ size_t VectorColumn::graph_bytes(size_t capacity) const {
 }
 
 size_t VectorColumn::memory_bytes() const {
-  size_t bytes = store_.memory_bytes();
+  size_t bytes = store_.memory_bytes() + moving_bytes_;
   if (current_ == nullptr && wants_graph())
     bytes += graph_bytes(capacity_for(store_.vector_count()));
   for (const GraphState* linked : {current_.get(), replacement_.get()}) {

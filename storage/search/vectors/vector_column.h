@@ -4,6 +4,9 @@
 // A node whose vector is replaced or removed is *dead*. It still leads the way to others, so its
 // vector is kept. When many are dead, a second graph is built as the current one's *replacement*.
 //
+// A write to a hash can leave its vector the same, but in another leaf. The nodes then follow it
+// there, between two jobs, so that the old leaf is freed.
+//
 // A graph counts as memory from the moment when its vectors are there, so linking adds nothing.
 // Where the room for a second graph or for a copy is lacking, the graph is freed and begun again.
 // Belongs to the node's loop.
@@ -14,9 +17,10 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <string_view>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "storage/search/document_column.h"
 #include "storage/search/document_set.h"
 #include "storage/search/vectors/vector_graph.h"
 #include "storage/search/vectors/vector_store.h"
@@ -33,10 +37,16 @@ class VectorColumn {
 
   // A graph, and what the loop knows of it.
   struct GraphState {
+    // A document's nodes have consecutive numbers, and its dead ones have lower numbers.
+    [[nodiscard]] bool is_alive(NodeNumber node, DocumentNumber document) const {
+      return node >= first_nodes[document];
+    }
+
     std::shared_ptr<VectorGraph> graph;
     VectorGraph::Extent extent = {};  // after the last job
     DocumentSet unlinked = {};        // with those of the running job
     DocumentNumber next_unlinked = 0;
+    DocumentColumn<NodeNumber> first_nodes{kNoNode};  // of the living, and of the running job
     size_t capacity = 0, dead_nodes = 0;
     std::deque<VectorBlock> dead_blocks = {};
     size_t dead_bytes = 0;
@@ -47,15 +57,13 @@ class VectorColumn {
   VectorColumn(const VectorColumn&) = delete;
   VectorColumn& operator=(const VectorColumn&) = delete;
 
-  // Empty `vectors`: the document has none.
-  void replace(DocumentNumber document, std::string_view vectors);
+  void replace(DocumentNumber document, VectorBlock block);
 
   [[nodiscard]] const VectorStore& store() const { return store_; }
   // Null if no graph can be read now.
   [[nodiscard]] const GraphState* linked() const;
   // Changes when linked() is another graph than before.
   [[nodiscard]] uint64_t generation() const { return generation_; }
-  [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
 
   // Null if there is nothing to do. REQUIRES: end_job() was called for the last one.
   // `spare_bytes`: what it may take beyond memory_bytes() for a while.
@@ -84,13 +92,17 @@ class VectorColumn {
   // The capacity that it has, or will get for the vectors that are there.
   [[nodiscard]] size_t promised_capacity(const GraphState& linked) const;
   [[nodiscard]] size_t graph_bytes(size_t capacity) const;
-  [[nodiscard]] bool is_in_job(const GraphState& linked, const VectorBlock& block) const;
+  // For a block with the same vectors. REQUIRES: no job is running.
+  void move_to(DocumentNumber document, VectorBlock block);
+  void forget_move(DocumentNumber document);
 
   VectorStore store_;
   // A dead block belongs to the second graph if that has it, as the first one goes earlier.
   std::unique_ptr<GraphState> current_, replacement_;
   GraphState* in_job_ = nullptr;
-  std::vector<VectorGraph::Node> job_nodes_;  // none: the job makes the graph grow
+  std::vector<VectorGraph::Node> job_nodes_;            // none: the job makes the graph grow
+  absl::btree_map<DocumentNumber, VectorBlock> moves_;  // for the end of the job
+  size_t moving_bytes_ = 0;                             // of their old blocks
   uint64_t jobs_ = 0, generation_ = 0;
   bool is_released_ = false;
 };

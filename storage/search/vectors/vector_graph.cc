@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -38,7 +39,12 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
   }
 
   void add(const Node& added);
-  void set_next_copy(NodeNumber number, NodeNumber next);
+  template <class Member>
+  void set(NodeNumber number, Member Node::*member, std::type_identity_t<Member> value) {
+    Node changed = node(number);
+    changed.*member = value;
+    std::memcpy(hnsw.getDataByInternalId(number), &changed, sizeof(changed));
+  }
 
  private:
   using Neighbours = std::vector<Neighbour>;  // the nearest last
@@ -99,14 +105,8 @@ NodeNumber VectorGraph::Library::append(const Node& added) {
 
 void VectorGraph::Library::add_copy(NodeNumber original, NodeNumber copy) {
   CHECK_LT(original, copy);
-  set_next_copy(copy, node(original).next_copy);
-  set_next_copy(original, copy);
-}
-
-void VectorGraph::Library::set_next_copy(NodeNumber number, NodeNumber next) {
-  Node changed = node(number);
-  changed.next_copy = next;
-  std::memcpy(hnsw.getDataByInternalId(number), &changed, sizeof(changed));
+  set(copy, &Node::next_copy, node(original).next_copy);
+  set(original, &Node::next_copy, copy);
 }
 
 std::vector<VectorGraph::Library::Neighbours> VectorGraph::Library::find_neighbours(
@@ -225,14 +225,19 @@ float VectorGraph::distance_for_linker(const Node& a, const Node& b) {
 
 VectorGraph::Extent VectorGraph::extent() const { return library_->extent(); }
 
+void VectorGraph::set_vector(NodeNumber number, const char* vector) {
+  library_->set(number, &Node::vector, vector);
+}
+
 void VectorGraph::abandon() {
   const Reader reader(*this);
   abandoned_ = true;
 }
 
 size_t VectorGraph::node_bytes(const VectorField& field, size_t capacity) {
-  // In hnswlib a node has a lock, its label, its level and its upper links.
-  constexpr size_t kNodeBytes = sizeof(std::mutex) + 32;
+  // In hnswlib a node has a lock, its label, its level and its upper links. Its column has its
+  // number.
+  constexpr size_t kNodeBytes = sizeof(std::mutex) + 32 + sizeof(NodeNumber);
   const size_t links_bytes = (2 * field.links + 1) * sizeof(NodeNumber);
   return capacity * (links_bytes + sizeof(Node) + kNodeBytes);
 }
@@ -259,7 +264,7 @@ std::span<const NodeNumber> VectorGraph::Reader::links(NodeNumber number, int le
 void VectorGraph::Reader::drop_next_copy(NodeNumber number) const {
   const NodeNumber dropped = node(number).next_copy;
   CHECK_NE(dropped, kNoNode);
-  graph_.library_->set_next_copy(number, node(dropped).next_copy);
+  graph_.library_->set(number, &Node::next_copy, node(dropped).next_copy);
 }
 
 }  // namespace kvorum::search

@@ -56,6 +56,8 @@ class VectorGraph {
   // --- For the loop.
   // REQUIRES: the linker is not at work, and has linked a node.
   [[nodiscard]] Extent extent() const;
+  // For a vector that has moved. REQUIRES: the linker is not at work.
+  void set_vector(NodeNumber number, const char* vector);
   // Afterwards the linker reads no vector, so they may be freed.
   void abandon();
 

@@ -3,22 +3,18 @@
 #include <cmath>
 #include <utility>
 
-#include "base/long_work.h"
-
 namespace kvorum::search {
 
-VectorBlock VectorStore::exchange(DocumentNumber document, std::string_view vectors) {
-  VectorBlock block;
-  if (vectors.empty()) {
+VectorBlock VectorStore::exchange(DocumentNumber document, VectorBlock block) {
+  if (block.view().empty()) {
     if (!documents_.erase(document)) return block;
   } else {
     documents_.add(document);
-    block = {std::make_unique_for_overwrite<char[]>(vectors.size()), vectors.size()};
-    base::copy_long(block.bytes.get(), vectors);
     if (document >= blocks_.size()) blocks_.resize(size_t{document} + 1);
   }
-  block_bytes_ += block.memory_bytes() - blocks_[document].memory_bytes();
-  vector_count_ += block.size / vector_bytes_ - blocks_[document].size / vector_bytes_;
+  block_bytes_ += block.own_bytes() - blocks_[document].own_bytes();
+  vector_count_ +=
+      block.view().size() / vector_bytes_ - vectors_of(document).size() / vector_bytes_;
   std::swap(block, blocks_[document]);
   if (documents_.size() == 0) blocks_ = std::deque<VectorBlock>();
   return block;
@@ -37,7 +33,7 @@ double VectorStore::distance(const char* query, DocumentNumber document,
 
 bool VectorStore::release(size_t max) {
   for (; max > 0 && !blocks_.empty(); --max, blocks_.pop_back())
-    block_bytes_ -= blocks_.back().memory_bytes();
+    block_bytes_ -= blocks_.back().own_bytes();
   return !blocks_.empty();
 }
 

@@ -1,39 +1,30 @@
-// The vectors of one field by document, each document's in a block that never moves. Belongs to the
-// node's loop.
+// The vectors of one field by document. Belongs to the node's loop.
 #pragma once
 
 #include <cstddef>
 #include <deque>
-#include <memory>
 #include <string_view>
 
 #include "storage/search/document_set.h"
 #include "storage/search/vectors/distance.h"
-#include "storage/values/allocation_size.h"
+#include "storage/search/vectors/vector_block.h"
 
 namespace kvorum::search {
-
-// One or more vectors.
-struct VectorBlock {
-  [[nodiscard]] std::string_view view() const { return {bytes.get(), size}; }
-  [[nodiscard]] size_t memory_bytes() const {
-    return size == 0 ? 0 : storage::allocation_bytes(size);
-  }
-
-  std::unique_ptr<char[]> bytes;
-  size_t size = 0;
-};
 
 class VectorStore {
  public:
   explicit VectorStore(const VectorField& field)
       : field_(field), vector_bytes_(field.bytes()), distance_(distance_function(field)) {}
 
-  // Returns the document's old block. Empty `vectors`: it has none now.
-  VectorBlock exchange(DocumentNumber document, std::string_view vectors);
+  // Returns the document's old block.
+  VectorBlock exchange(DocumentNumber document, VectorBlock block);
 
   [[nodiscard]] std::string_view vectors_of(DocumentNumber document) const {
     return document < blocks_.size() ? blocks_[document].view() : std::string_view();
+  }
+  // REQUIRES: it has a vector.
+  [[nodiscard]] const VectorBlock& block_of(DocumentNumber document) const {
+    return blocks_[document];
   }
   // To the nearest of the document's vectors; NaN if it has none. `next` is prefetched.
   [[nodiscard]] double distance(const char* query, DocumentNumber document,

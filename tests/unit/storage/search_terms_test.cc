@@ -98,7 +98,8 @@ TEST(FuzzyWordTest, SkippingThroughTheDictionaryMissesNoTerm) {
     for (int64_t i = random.between(1, 5); i > 0; --i) word += random.pick(kLetters);
     return word;
   };
-  TermColumn column(7);
+  const IndexReader::List readers;
+  TermColumn column(7, readers);
   std::map<TermNumber, std::string> words;
   for (int i = 0; i < 4000; ++i) {
     const std::string word = draw_word();
@@ -108,8 +109,14 @@ TEST(FuzzyWordTest, SkippingThroughTheDictionaryMissesNoTerm) {
   for (int i = 0; i < 30; ++i) {
     const TermPattern pattern{TermPattern::Kind::kFuzzy, draw_word(), 1 + i % 3};
     std::multiset<std::string> found, expected;
-    visit_matching_terms(column, pattern, budget,
-                         [&](TermNumber term) { found.insert(words[term]); });
+    PatternScan scan(pattern);
+    const auto add_and_pause = [&](TermNumber term) {
+      found.insert(words[term]);
+      budget.set_slice_over(true);
+    };
+    do {
+      budget.set_slice_over(false);
+    } while (!scan.proceed(column, /*may_pause=*/true, budget, add_and_pause));
     for (const auto& [term, word] : words) {
       if (distance_by_letters(word, pattern.text) <= static_cast<size_t>(pattern.distance))
         expected.insert(word);

@@ -54,8 +54,82 @@ class LongSearch : public VectorFixture {
     EXPECT_TRUE(take(*reader_) == expected) << words[2];
   }
 
+  // Each key has a word and a tag of its own, so a change takes terms away and brings others.
+  void write_unique(uint64_t number) {
+    const std::string term = base::concat("w", random_.below(1'000'000), "x");
+    execute(*client, {"HSET", base::concat("k", number), "w", term + " red", "t", term});
+  }
+  void prepare_unique() {
+    create("FLAT");
+    for (uint64_t i = 0; i < kKeys; ++i) write_unique(i);
+    link();
+    host.us_per_look = 600;
+    reader_ = &connect();
+  }
+  void change_unique() {
+    for (int i = 0; i < 100; ++i) {
+      const uint64_t number = random_.below(kKeys);
+      random_.one_in(3) ? remove(number) : write_unique(number);
+    }
+    settle();
+    take(*client);
+  }
+
   Session* reader_ = nullptr;
 };
+
+TEST_F(LongSearch, PatternsAreExpandedInSlicesWhileTermsComeAndGo) {
+  prepare_unique();
+  for (const char* query : {"*77*", "red *7x", "%%%w123456x%%%", "@t:{*12*|w'w?3*5x'}"}) {
+    for (const Words& words : {with_vector("FT.SEARCH", query, "WITHSCORES LIMIT 0 900"),
+                               with_vector("FT.AGGREGATE", query, "LOAD 1 @t")}) {
+      ASSERT_NE(execute(*reader_, words), Execution::kDone) << query;
+      std::string expected;
+      do {
+        tick();
+        change_unique();
+        expected = at_once(words);
+      } while (execute(*reader_, words) != Execution::kDone);
+      EXPECT_GT(expected.size(), 200u) << query;
+      EXPECT_TRUE(late_reply(*reader_) == expected) << query;
+    }
+  }
+}
+
+TEST_F(LongSearch, TheTimeForPatternsCountsForTheCommand) {
+  prepare_unique();
+  EXPECT_EQ(run_waiting(with_vector("FT.SEARCH", "*zz*", "TIMEOUT 3")),
+            "-Timeout limit was reached\r\n");
+  set_option("slowlog-log-slower-than", "5000");
+  EXPECT_EQ(run_waiting(with_vector("FT.SEARCH", "*zz*", "")), "*1\r\n:0\r\n");
+  EXPECT_EQ(run({"SLOWLOG", "LEN"}), ":1\r\n");
+}
+
+TEST_F(LongSearch, TheValuesOfATagAreThoseOfItsFirstMoment) {
+  prepare_unique();
+  const Words words = {"FT.TAGVALS", "i", "t"};
+  const std::string expected = at_once(words);
+  execute(*reader_, words);
+  int slices = 0;
+  for (; reader_->waits_for != nullptr; tick(), ++slices) change_unique();
+  EXPECT_GT(slices, 2);
+  EXPECT_TRUE(late_reply(*reader_) == expected);
+}
+
+TEST_F(LongSearch, PatternsAndTagValuesFailIfTheirIndexIsReplaced) {
+  prepare_unique();
+  const Words search = with_vector("FT.SEARCH", "*zz*", "");
+  ASSERT_NE(execute(*reader_, search), Execution::kDone);
+  Session& lister = connect();
+  execute(lister, {"FT.TAGVALS", "i", "t"});
+  execute(*client, {"FLUSHALL"});
+  execute(*client, {"FT.CREATE", "i", "SCHEMA", "w", "TEXT"});
+  while (execute(*reader_, search) != Execution::kDone) tick();
+  for (Session* each : {reader_, &lister}) {
+    EXPECT_EQ(late_reply(*each),
+              "-TRYAGAIN The index was dropped or rebuilt during the search\r\n");
+  }
+}
 
 TEST_F(LongSearch, ASearchGivesWhatItWouldHaveGivenAtOnce) {
   prepare("FLAT");

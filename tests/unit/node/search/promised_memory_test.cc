@@ -9,7 +9,7 @@ namespace {
 class PromisedMemoryTest : public VectorFixture {
  protected:
   void add(uint32_t begin, uint32_t end) {
-    for (uint32_t i = begin; i < end; ++i) column_.replace(i, bytes_of(draw_vector()));
+    for (uint32_t i = begin; i < end; ++i) column_.replace(i, block_of(draw_vector()));
   }
   // Returns the most memory that the column has had meanwhile.
   size_t link_column(size_t spare_bytes) {

@@ -9,7 +9,7 @@
 namespace kvorum::server {
 namespace {
 
-using search::append_vector;
+using search::append_json_vector;
 using search::distance_function;
 using search::ElementType;
 using search::Metric;
@@ -32,8 +32,8 @@ TEST(VectorDistances, AgreeWithPlainSumsForEveryTypeAndLength) {
       a_length += static_cast<double>(x * x);
       b_length += static_cast<double>(y * y);
     }
-    ASSERT_TRUE(append_vector(field, a_text + "]", true, a).ok());
-    ASSERT_TRUE(append_vector(field, b_text + "]", true, b).ok());
+    ASSERT_TRUE(append_json_vector(field, a_text + "]", a).ok());
+    ASSERT_TRUE(append_json_vector(field, b_text + "]", b).ok());
     ASSERT_EQ(a.size(), field.bytes());
     const double expected[] = {squares, 1 - product,
                                a_length == 0 ? 1 : 1 - product / std::sqrt(a_length * b_length)};
@@ -48,8 +48,8 @@ TEST(VectorDistances, TheCosineDoesNotDependOnTheLength) {
     const search::VectorField field{type, Metric::kCosine, 2};
     std::string a, b;
     EXPECT_TRUE(
-        append_vector(field, base::concat("[3", exponent, ",4", exponent, "]"), true, a).ok());
-    EXPECT_TRUE(append_vector(field, "[1,0]", true, b).ok());
+        append_json_vector(field, base::concat("[3", exponent, ",4", exponent, "]"), a).ok());
+    EXPECT_TRUE(append_json_vector(field, "[1,0]", b).ok());
     return distance_function(field)(a.data(), b.data(), 2, b.data());
   };
   for (const char* exponent : {"e20", "e37", "e-20", "e-25"})
@@ -61,7 +61,7 @@ TEST(VectorDistances, TheCosineDoesNotDependOnTheLength) {
 TEST(VectorDistances, ShortFloatsAreRoundedAsIeeeSays) {
   const auto bits = [](ElementType type, std::string_view number) {
     std::string bytes;
-    if (!append_vector({type, Metric::kL2, 1}, base::concat("[", number, "]"), true, bytes).ok())
+    if (!append_json_vector({type, Metric::kL2, 1}, base::concat("[", number, "]"), bytes).ok())
       return -1;
     return static_cast<uint8_t>(bytes[0]) | static_cast<uint8_t>(bytes[1]) << 8;
   };

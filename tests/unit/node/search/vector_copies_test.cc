@@ -83,13 +83,13 @@ class VectorCopies : public VectorFixture {
     std::map<uint32_t, Vector> others;
     for (uint32_t i = 0; i < kDocuments; ++i) {
       if (i % one_in != 0) others[i] = draw_unit_vector();
-      column_->replace(i, bytes_of(i % one_in == 0 ? draw_equal_to(common, metric) : others[i]));
+      column_->replace(i, block_of(i % one_in == 0 ? draw_equal_to(common, metric) : others[i]));
     }
     link_column();
     EXPECT_LE(column_->linked()->extent.distinct_nodes, others.size() + 3);
     EXPECT_GE(percent_found(others), 98u);
     for (uint32_t i = 0; i < kDocuments; ++i) {
-      if (i % one_in == 0) column_->replace(i, bytes_of(others[i] = draw_unit_vector()));
+      if (i % one_in == 0) column_->replace(i, block_of(others[i] = draw_unit_vector()));
     }
     link_column();
     EXPECT_GE(percent_found(others), 98u) << "after they were replaced";
@@ -110,7 +110,7 @@ TEST_F(VectorCopies, AVectorAtTheCentreHidesNoOther) {
       search::VectorField{.dimensions = vector.size(), .has_graph = true, .ef_construction = 100});
   for (uint32_t i = 0; i < kDocuments; ++i) {
     for (float& each : vector) each = i % 20 == 0 ? 5.0F : random_.one_in(2) ? 4.0F : 6.0F;
-    column_->replace(i, bytes_of(vector));
+    column_->replace(i, block_of(vector));
   }
   link_column();
   size_t found = 0;
@@ -140,7 +140,7 @@ TEST_F(VectorCopies, AWalkTakesOnlyAsManyAsItNeeds) {
   constexpr size_t kFewSteps = 2000;
   for (const Vector& common : {Vector{}, draw_vector()}) {
     begin_column(Metric::kL2);
-    for (uint32_t i = 0; i < kEqual; ++i) column_->replace(i, bytes_of(common));
+    for (uint32_t i = 0; i < kEqual; ++i) column_->replace(i, block_of(common));
     link_column();
     const auto steps_from = [&](uint32_t least) {
       const size_t before = budget_.spent_steps();
@@ -160,7 +160,7 @@ TEST_F(VectorCopies, APausedWalkMissesNoCopyThatStays) {
   const Vector common = draw_vector();
   Found staying;
   for (uint32_t i = 0; i < kDocuments; ++i) {
-    column_->replace(i, bytes_of(i % 4 == 0 ? common : draw_vector()));
+    column_->replace(i, block_of(i % 4 == 0 ? common : draw_vector()));
     if (i % 4 == 0) staying.insert(i);
   }
   link_column();

@@ -17,6 +17,10 @@ class VectorFixture : public SearchFixture {
   static std::string bytes_of(const Elements& elements) {
     return {reinterpret_cast<const char*>(elements.data()), elements.size() * sizeof(elements[0])};
   }
+  template <class Elements>
+  static search::VectorBlock block_of(const Elements& elements) {
+    return search::VectorBlock::copy_of(bytes_of(elements));
+  }
   static double squared_distance(const Vector& a, const Vector& b) {
     double sum = 0;
     for (size_t i = 0; i < kDimensions; ++i) sum += (a[i] - b[i]) * (a[i] - b[i]);

@@ -173,7 +173,7 @@ TEST_F(VectorGraphs, EvictionDoesNotWaitForDeadNodesToGo) {
 TEST_F(VectorGraphs, TheLoopWalksWhileTheLinkerWorks) {
   search::VectorColumn vectors(
       {.dimensions = kDimensions, .has_graph = true, .ef_construction = 40});
-  for (uint32_t i = 0; i < 2000; ++i) vectors.replace(i, bytes_of(draw_vector()));
+  for (uint32_t i = 0; i < 2000; ++i) vectors.replace(i, block_of(draw_vector()));
   search::QueryBudget budget([](size_t) { return absl::OkStatus(); });
   int walks = 0;
   for (search::LinkJob job; (job = vectors.begin_job()) != nullptr; vectors.end_job()) {

@@ -1,0 +1,91 @@
+#include "storage/search/expansions.h"
+
+#include <span>
+
+#include "base/text.h"
+#include "storage/search/limits.h"
+
+namespace kvorum::search {
+
+const TermColumn& column_of(const Query& query, const Index& index) {
+  return query.kind == Query::Kind::kWord  ? index.words()
+         : query.kind == Query::Kind::kTag ? index.tags(*query.field)
+                                           : index.missing_fields();
+}
+
+absl::Status too_many_expansions() {
+  return absl::OutOfRangeError(base::concat("ERR the patterns of a query may match at most ",
+                                            kMaxExpansions, " words and tags"));
+}
+
+Expansions::Expansions(const Query& query, Index& index, QueryBudget& budget)
+    : IndexReader(budget) {
+  add_patterns(query, index);
+  start_reading(index.readers());
+}
+
+void Expansions::add_patterns(const Query& query, const Index& index) {
+  for (const Query& child : query.children) add_patterns(child, index);
+  for (const TermPattern& pattern : query.terms) {
+    if (!pattern.is_expanded()) continue;
+    const auto [known, is_new] = columns_[&column_of(query, index)].patterns.try_emplace(pattern);
+    if (is_new) known->second.scan.emplace(known->first);
+  }
+}
+
+void Expansions::term_added(const TermColumn& column, TermNumber term) {
+  const auto own = columns_.find(&column);
+  if (own == columns_.end()) return;
+  own->second.additions.push_back(term);
+  own->second.added.add(term);
+}
+
+bool Expansions::proceed() {
+  for (auto& [column, own] : columns_) {
+    for (auto& [pattern, expansion] : own.patterns) {
+      const bool is_scanned =
+          expansion.scan->proceed(*column, /*may_pause=*/true, budget_, [&](TermNumber term) {
+            expansion.terms.push_back(term);
+            if (++scanned_matches_ > kMaxExpansions) budget_.fail(too_many_expansions());
+          });
+      if (!is_scanned) return false;
+    }
+  }
+  for (auto& [column, own] : columns_) {
+    for (auto& [pattern, expansion] : own.patterns) {
+      for (size_t& next = expansion.compared_additions; next < own.additions.size(); ++next) {
+        if (!budget_.spend(kStepsPerLookup) || budget_.must_pause()) return false;
+        const TermNumber term = own.additions[next];
+        if (column->has(term) && expansion.scan->matches(column->text_of(term), budget_))
+          expansion.terms.push_back(term);
+      }
+    }
+  }
+  return true;
+}
+
+bool Expansions::visit(const TermColumn& column, const TermPattern& pattern, QueryBudget& of_search,
+                       absl::FunctionRef<void(TermNumber)> visit_term) {
+  const auto own = columns_.find(&column);
+  if (own == columns_.end() || !own->second.patterns.contains(pattern)) return false;
+  Expansion& expansion = own->second.patterns.at(pattern);
+  DocumentSet terms;
+  for (const TermNumber term : expansion.terms) terms.add(term);
+  for (const TermNumber term :
+       std::span(own->second.additions).subspan(expansion.compared_additions)) {
+    terms.add(term);
+  }
+  for (TermNumber from = 0; terms.size() != 0 && of_search.spend(kStepsPerLookup);) {
+    const DocumentPage page = terms.take_first(from, DocumentPage::kSize);
+    from = page.first_number();
+    page.for_each([&](TermNumber term) {
+      if (column.has(term) && (!own->second.added.has(term) ||
+                               expansion.scan->matches(column.text_of(term), of_search))) {
+        visit_term(term);
+      }
+    });
+  }
+  return true;
+}
+
+}  // namespace kvorum::search

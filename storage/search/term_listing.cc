@@ -1,0 +1,41 @@
+#include "storage/search/term_listing.h"
+
+#include <optional>
+#include <string_view>
+
+namespace kvorum::search {
+
+void TermListing::term_added(const TermColumn& column, TermNumber term) {
+  if (&column == &column_) added_.add(term);
+}
+
+void TermListing::term_goes(const TermColumn& column, TermNumber term) {
+  if (&column != &column_ || added_.has(term)) return;
+  const std::string_view text = column.text_of(term);
+  if (text >= next_ && budget_.may_allocate(sizeof(std::string) + text.size())) gone_.emplace(text);
+}
+
+bool TermListing::proceed(VisitText visit) {
+  // These two return false at a pause.
+  const auto may_reach = [this](std::string_view term) {
+    if (budget_.must_pause()) next_ = term;
+    return !budget_.must_pause();
+  };
+  const auto visit_gone_before = [&](std::optional<std::string_view> end) {
+    for (; !gone_.empty() && (!end.has_value() || *gone_.begin() < *end);
+         gone_.erase(gone_.begin())) {
+      if (!may_reach(*gone_.begin())) return false;
+      visit(*gone_.begin());
+    }
+    return true;
+  };
+  bool goes_on = true;
+  column_.visit_from(std::string(next_), [&](std::string_view term, TermNumber number) {
+    goes_on = visit_gone_before(term) && may_reach(term);
+    if (goes_on && budget_.spend() && !added_.has(number)) visit(term);
+    return goes_on;
+  });
+  return goes_on && visit_gone_before(std::nullopt);
+}
+
+}  // namespace kvorum::search
