@@ -41,9 +41,8 @@ QUERY_KINDS = (
               lambda group: f"@kind:{{{KINDS[group % len(KINDS)]}}} @user:{{u{group}}}"))
 
 
-def create(client: Client, fields: str) -> None:
-    client.command("FT.CREATE", "index", "ON", "HASH", "PREFIX", 1, PREFIX, "SCHEMA",
-                   *fields.split())
+def create(client: Client, fields: str, on: str = "HASH") -> None:
+    client.command("FT.CREATE", "index", "ON", on, "PREFIX", 1, PREFIX, "SCHEMA", *fields.split())
 
 
 def texts(rng: random.Random) -> list[str]:
@@ -123,19 +122,29 @@ def is_built(client: Client) -> bool:
     return info["search_number_of_indexes"] == "1" and building == "0"
 
 
-def start_row(server: Server, label: str) -> Row:
-    with contextlib.closing(server.client()) as client:
+def restart_s(server: Server) -> dict[str, float]:
+    """From a start on a snapshot until the index is ready, and until the keys are served."""
+    with contextlib.closing(Client(server.port, BUILD_LIMIT_S)) as client:
         client.command("SAVE")
+        keys = client.command("DBSIZE")
     server.stop()
-    begin = time.monotonic()
-    keys_s = server.start("none")
+    begin = server.launch("none")
+    server.wait_until_ready(begin + BUILD_LIMIT_S)  # RediSearch indexes while Redis loads
+    keys_s = time.monotonic() - begin
     with contextlib.closing(server.client()) as client:
         while not is_built(client):
             if time.monotonic() - begin > BUILD_LIMIT_S:
                 raise BenchError(f"{server.name} has not built its index")
             time.sleep(0.02)
+        index_s = time.monotonic() - begin
+        if (found := client.command("FT.SEARCH", "index", "*", "LIMIT", 0, 0)[0]) != keys:
+            raise BenchError(f"{server.name} has indexed {found} of {keys} keys")
+    return {"index": index_s, "keys": keys_s}
+
+
+def start_row(server: Server, label: str) -> Row:
     return compare_once("search", f"restart until the index of {label} is ready, {server.name}",
-                        "s", {"index": time.monotonic() - begin, "keys": keys_s})
+                        "s", restart_s(server))
 
 
 def at_two_sizes(bench: Bench) -> list[Row]:

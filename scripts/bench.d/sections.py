@@ -50,6 +50,9 @@ class Scale:
     drift_rest_s: float = 12  # jemalloc keeps freed pages for 10 s
     data_gb: float = 0.4  # in the sections full-nodes and witness
     shop_keys: int = 200_000
+    shop_words: int = 45  # of a product
+    shop_json: bool = False  # the subject holds documents in place of hashes
+    shop_start_mb: int = 0  # of text, for the row of a start; 0 leaves it out
     shop_aged: bool = False  # also after all keys were overwritten
     witness_turns: int = 4  # in each role
     witness_failovers: int = 3  # of each kind in a turn

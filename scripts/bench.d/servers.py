@@ -73,12 +73,13 @@ class Client:
         """Returns the replies unparsed, once they end with `until`. Parsing can take longer than
         the server does."""
         self._socket.sendall(requests)
-        replies = b""
-        while not replies.endswith(until):
+        parts, end = [], b""
+        while end != until:
             if not (more := self._file.read1()):
                 raise ConnectionError("the server closed the connection")
-            replies += more
-        return replies
+            parts.append(more)
+            end = (end + more)[-len(until):]
+        return b"".join(parts)
 
     def _reply(self):
         line = self._file.readline()
@@ -208,7 +209,7 @@ class Server:
         return begin
 
     def wait_until_ready(self, deadline):
-        client = None
+        client, limit_s = None, deadline - time.monotonic()
         while time.monotonic() < deadline:
             if self._process.poll() is not None:
                 raise BenchError(f"{self.name} ended with {self._process.returncode}: "
@@ -223,7 +224,7 @@ class Server:
             except OSError:
                 client = None
             time.sleep(0.002)
-        raise BenchError(f"{self.name} is not ready after {READY_LIMIT_S} s: {self._log_end()}")
+        raise BenchError(f"{self.name} is not ready after {limit_s:.0f} s: {self._log_end()}")
 
     def log(self) -> str:
         return self.data_dir.with_suffix(".log").read_text(errors="replace")

@@ -1,51 +1,73 @@
 """The products of the section shop, and the queries for them. Each run draws the same ones."""
 
 import itertools
+import json
 import random
 from string import ascii_lowercase
 from typing import Callable, NamedTuple
 
 from search_indexes import PREFIX, VOCABULARY
 from servers import encode
+from waits import Request
 
-FIELDS = ("title TEXT NOSTEM description TEXT NOSTEM category TAG SORTABLE brand TAG "
-          "price NUMERIC SORTABLE created NUMERIC SORTABLE")
-WORDS = 45
+FIELDS = {"title": "TEXT NOSTEM", "description": "TEXT NOSTEM", "category": "TAG SORTABLE",
+          "brand": "TAG", "price": "NUMERIC SORTABLE", "created": "NUMERIC SORTABLE"}
 TITLE_WORDS = 5
 CATEGORIES = 20
 BRANDS = 1000
 HIGHEST_PRICE = 1000
 DEEP_OFFSET = 1000
-# Ranks of words. That of rank r is in about 4 / r of the products.
+# Ranks of words. That of rank r is in about 4 / r of the products, if each has 45 words.
 COMMON = range(10, 20)
 MIDDLING = range(100, 300)
 UNCOMMON = range(1000, 5000)
 RARE = range(20_000, VOCABULARY)
 
-Request = tuple[object, ...]
+
+class Write(NamedTuple):
+    """Sets all fields of a product, or one."""
+    key: str
+    fields: dict[str, object]
+
+    def encoded(self, as_json: bool) -> bytes:
+        if not as_json:
+            return encode(("HSET", self.key, *itertools.chain(*self.fields.items())))
+        if len(self.fields) == len(FIELDS):
+            return encode(("JSON.SET", self.key, "$", json.dumps(self.fields)))
+        (name, value), = self.fields.items()
+        return encode(("JSON.SET", self.key, f"$.{name}", json.dumps(value)))
+
+
+def schema(as_json: bool) -> str:
+    return " ".join(f"$.{name} AS {name} {kind}" if as_json else f"{name} {kind}"
+                    for name, kind in FIELDS.items())
+
+
+def distinct_words(rng: random.Random, count: int) -> list[str]:
+    words: dict[str, None] = {}
+    while len(words) < count:
+        words["".join(rng.choices(ascii_lowercase, k=rng.randint(4, 9)))] = None
+    return list(words)
 
 
 class Catalog:
-    def __init__(self) -> None:
+    def __init__(self, product_words: int) -> None:
         self.rng = random.Random(1)
-        words: dict[str, None] = {}
-        while len(words) < VOCABULARY:
-            word = "".join(self.rng.choices(ascii_lowercase, k=self.rng.randint(4, 9)))
-            words[word] = None
-        self._words = list(words)
+        self._product_words = product_words
+        self._words = distinct_words(self.rng, VOCABULARY)
         self._zipf = list(itertools.accumulate(1 / rank for rank in range(1, VOCABULARY + 1)))
         self._clock = itertools.count(1_700_000_000)
 
-    def product(self, number: int) -> bytes:
-        """HSET of all fields, with new values each time."""
-        words = self.rng.choices(self._words, cum_weights=self._zipf, k=WORDS)
-        return encode(("HSET", key(number), "title", " ".join(words[:TITLE_WORDS]),
-                       "description", " ".join(words[TITLE_WORDS:]), "category", self.category(),
-                       "brand", f"brand{self.rng.randrange(BRANDS)}", "price", self._price(),
-                       "created", next(self._clock)))
+    def product(self, number: int) -> Write:
+        """All fields, with new values each time."""
+        words = self.rng.choices(self._words, cum_weights=self._zipf, k=self._product_words)
+        return Write(key(number), {
+            "title": " ".join(words[:TITLE_WORDS]), "description": " ".join(words[TITLE_WORDS:]),
+            "category": self.category(), "brand": f"brand{self.rng.randrange(BRANDS)}",
+            "price": self._price(), "created": next(self._clock)})
 
-    def new_price(self, number: int) -> bytes:
-        return encode(("HSET", key(number), "price", self._price()))
+    def new_price(self, number: int) -> Write:
+        return Write(key(number), {"price": self._price()})
 
     def _price(self) -> float:
         return self.rng.randrange(HIGHEST_PRICE * 100) / 100

@@ -1,24 +1,34 @@
-"""The section shop: a catalog's queries, indexed writes and memory, beside RediSearch. Both servers
-are standalone, do not sync, and get the same requests in turns, each on one connection."""
+"""The section shop: a catalog's queries, indexed writes, memory and a start, beside RediSearch, and
+how long other clients wait. Both servers are standalone, do not sync, and get the same requests in
+turns, each on one connection."""
 
 import contextlib
+import itertools
+import random
 import statistics
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Sequence
 
 import search_module
 from comparison import compare, compare_once
+from module_types import started
 from report import Goal, Row, number
-from search_indexes import create
-from sections import Bench, cleaned_up, rotated
+from search_indexes import TEXT_BYTES, create, hashes, restart_s
+from sections import Bench, Scale, cleaned_up, rotated
 from servers import MIB, BenchError, Client, Server, encode
-from shop_catalog import FIELDS, QUERY_KINDS, Catalog, QueryKind, Request
+from shop_catalog import QUERY_KINDS, Catalog, QueryKind, Write, distinct_words, key, schema, search
+from waits import Request, check_replies, wait_row
 
 SECTION = "shop"
 PING, PONG = encode(("PING",)), b"+PONG\r\n"  # marks the end of replies that are not parsed
 WRITES_IN_A_BATCH = 1000
 OVERWRITTEN_SHARE = 0.1  # of the keys, in each row of overwrites
 AGING_ROUNDS = 3
+WRITES_PER_S = 1000  # during queries
+DICTIONARY_FACTOR = 5  # words, and as many tags, for each key of the catalog
+START_GOAL_MB, START_GOAL_S = 1000, 20
 
 Rates = dict[str, list[float]]  # by the server's name, for each turn
 
@@ -47,47 +57,65 @@ def query_row(kind: QueryKind, rates: Rates) -> Row:
     return row
 
 
+def write_steadily(server: Server, writes: Sequence[bytes], stop: threading.Event) -> float:
+    """Returns the rate that it reached. All writes that are due go out together, so that a server
+    with slow queries gets no fewer."""
+    endless, sent = itertools.cycle(writes), 0
+    with contextlib.closing(server.client()) as client:
+        begin = time.monotonic()
+        while not stop.wait(1 / WRITES_PER_S):
+            due = min(int((time.monotonic() - begin) * WRITES_PER_S) - sent, WRITES_IN_A_BATCH)
+            client.pipeline(itertools.islice(endless, due))
+            sent += due
+        return sent / (time.monotonic() - begin)
+
+
 class Shop:
-    """The same catalog in each server."""
+    """The same catalog in each server. Only the first may hold it as JSON."""
 
-    def __init__(self, clients: dict[Server, Client], keys: int, turns: int) -> None:
+    def __init__(self, clients: dict[Server, Client], scale: Scale) -> None:
         self._clients = clients
-        self._keys = keys
-        self._turns = turns
-        self._catalog = Catalog()
+        self._keys = scale.shop_keys
+        self._words = scale.shop_words
+        self._turns = scale.slices // 2
+        self._as_json = {server: scale.shop_json and at == 0 for at, server in enumerate(clients)}
+        self._catalog = Catalog(scale.shop_words)
 
-    def _take_turn(self, turn: int, batches: Sequence[bytes], count: int, rates: Rates) -> None:
-        """Adds each server's rate for `count` requests, waiting for the replies to each batch."""
-        marked = [batch + PING for batch in batches]
+    def _encoded(self, writes: Sequence[Write]) -> dict[Server, list[bytes]]:
+        return {server: [write.encoded(as_json) for write in writes]
+                for server, as_json in self._as_json.items()}
+
+    def _take_turn(self, turn: int, requests: dict[Server, list[bytes]], in_a_batch: int,
+                   rates: Rates) -> None:
+        """Adds each server's rate for its requests, waiting for the replies to each batch."""
         for server in rotated(list(self._clients), turn):
-            client = self._clients[server]
+            client, count = self._clients[server], len(requests[server])
+            batches = [b"".join(requests[server][at:at + in_a_batch]) + PING
+                       for at in range(0, count, in_a_batch)]
             begin = time.perf_counter()
-            replies = [client.exchange(batch, PONG) for batch in marked]
+            replies = [client.exchange(batch, PONG) for batch in batches]
             rates[server.name].append(count / (time.perf_counter() - begin))
-            for reply in replies:  # in the catalog, no value begins with a minus
-                if (at := (b"\n" + reply).find(b"\n-")) >= 0:
-                    error = reply[at + 1:].splitlines()[0].decode(errors="replace")
-                    raise BenchError(f"{server.name} answers {error}")
+            check_replies(server, b"".join(replies))
 
     def _no_rates(self) -> Rates:
         return {server.name: [] for server in self._clients}
 
-    def write(self, numbers: Sequence[int], request: Callable[[int], bytes]) -> Rates:
+    def write(self, numbers: Sequence[int], request: Callable[[int], Write]) -> Rates:
         rates = self._no_rates()
         for turn in range(self._turns):
             part = numbers[len(numbers) * turn // self._turns:
                            len(numbers) * (turn + 1) // self._turns]
             if part:
-                batches = [b"".join(map(request, part[at:at + WRITES_IN_A_BATCH]))
-                           for at in range(0, len(part), WRITES_IN_A_BATCH)]
-                self._take_turn(turn, batches, len(part), rates)
+                self._take_turn(turn, self._encoded([*map(request, part)]), WRITES_IN_A_BATCH,
+                                rates)
         return rates
 
     def fill_row(self) -> Row:
-        for client in self._clients.values():
-            create(client, FIELDS)
+        for server, as_json in self._as_json.items():
+            create(self._clients[server], schema(as_json), "JSON" if as_json else "HASH")
         rates = self.write(range(self._keys), self._catalog.product)
-        return rate_row(f"filling {self._keys:,} keys with the index", rates, 2.5)
+        return rate_row(f"filling {self._keys:,} keys of {self._words} words with the index",
+                        rates, 2.5)
 
     def overwrite_rows(self) -> list[Row]:
         catalog, count = self._catalog, int(self._keys * OVERWRITTEN_SHARE)
@@ -108,15 +136,31 @@ class Shop:
         if any(other != ours for other in others):
             raise BenchError(f"the totals of {' '.join(map(str, request))} differ: {totals}")
 
-    def query(self, kind: QueryKind) -> Rates:
+    def query(self, kind: QueryKind, check_totals: bool = True) -> Rates:
         """Each turn has the same queries. Checking their totals also warms the servers up."""
         requests = [kind.draw(self._catalog) for _ in range(kind.in_a_turn)]
-        for request in dict.fromkeys(requests):
+        for request in dict.fromkeys(requests if check_totals else ()):
             self._check(request)
         rates, encoded = self._no_rates(), [encode(request) for request in requests]
         for turn in range(self._turns):
-            self._take_turn(turn, encoded, len(encoded), rates)
+            self._take_turn(turn, dict.fromkeys(self._clients, encoded), 1, rates)
         return rates
+
+    def during_writes_row(self) -> Row:
+        """The servers' catalogs differ from here on, until all keys are overwritten."""
+        numbers = self._catalog.rng.sample(range(self._keys), int(self._keys * OVERWRITTEN_SHARE))
+        # Two versions of each product, so that a write changes it however often they repeat.
+        writes = self._encoded([*map(self._catalog.product, 2 * numbers)])
+        stop = threading.Event()
+        with ThreadPoolExecutor(len(writes)) as threads:
+            writers = [threads.submit(write_steadily, *each, stop) for each in writes.items()]
+            try:
+                rates = [self.query(kind, check_totals=False) for kind in QUERY_KINDS]
+            finally:
+                stop.set()
+        row = mean_row(f"queries, geometric mean, during {WRITES_PER_S:,} overwrites/s", rates)
+        row.add_note(" beside ".join(f"{number(each.result())} writes/s" for each in writers))
+        return row
 
     def memory_row(self) -> Row:
         return compare_once(SECTION, "resident memory", "MiB",
@@ -129,7 +173,7 @@ def measure(store: Shop, aged: bool) -> list[Row]:
     rates = [store.query(kind) for kind in QUERY_KINDS]
     memory = store.memory_row()  # before overwrites leave garbage
     rows = [*map(query_row, QUERY_KINDS, rates), mean_row("queries, geometric mean", rates),
-            filling, *store.overwrite_rows(), memory]
+            filling, *store.overwrite_rows(), memory, store.during_writes_row()]
     if aged:
         store.age()
         rows.append(mean_row(f"queries, geometric mean, all keys overwritten {AGING_ROUNDS} times",
@@ -137,17 +181,63 @@ def measure(store: Shop, aged: bool) -> list[Row]:
     return rows
 
 
-def shop(bench: Bench) -> list[Row]:
-    peer = search_module.find(bench)
-    servers = [bench.server(0)] + ([] if isinstance(peer, str) else [peer])
+def catalog_rows(bench: Bench, servers: list[Server]) -> list[Row]:
     with cleaned_up(servers), contextlib.ExitStack() as connections:
         for server in servers:
             server.start("none")
         clients = {server: connections.enter_context(contextlib.closing(server.client()))
                    for server in servers}
-        rows = measure(Shop(clients, bench.scale.shop_keys, bench.scale.slices // 2),
-                       bench.scale.shop_aged)
-    if isinstance(peer, str):
+        rows = measure(Shop(clients, bench.scale), bench.scale.shop_aged)
+    if bench.scale.shop_json:
         for row in rows:
-            row.left_out = {search_module.NAME: peer}
+            row.add_note("JSON documents" + (f"; {row.peer} has hashes with the same content"
+                                             if row.peer else ""))
     return rows
+
+
+def start_rows(bench: Bench, servers: list[Server]) -> list[Row]:
+    """With the hashes and the text index of the section search. One server runs at a time."""
+    size_mb, seconds = bench.scale.shop_start_mb, {}
+    for server in servers:
+        with cleaned_up([server]):
+            server.start("none")
+            with contextlib.closing(server.client()) as client:
+                client.pipeline(hashes(size_mb * 10**6 // TEXT_BYTES))
+                create(client, "text TEXT")  # last, because only the build at the start counts
+            seconds[server.name] = restart_s(server)["index"]
+    goal = Goal("ours", at_most=START_GOAL_S * size_mb / START_GOAL_MB)
+    return [compare_once(SECTION, f"restart until the index of {size_mb:,} MB of text is ready",
+                         "s", seconds, goal=goal if size_mb >= START_GOAL_MB else None)]
+
+
+def beside_peer(bench: Bench, rows_of: Callable[[Bench, list[Server]], list[Row]]) -> list[Row]:
+    peer = search_module.find(bench)
+    if not isinstance(peer, str):
+        return rows_of(bench, [bench.server(0), peer])
+    rows = rows_of(bench, [bench.server(0)])
+    for row in rows:
+        row.left_out = {search_module.NAME: peer}
+    return rows
+
+
+def dictionary_rows(bench: Bench) -> list[Row]:
+    """Requests that walk a large dictionary. Each key has one word, which is also its tag."""
+    words = distinct_words(random.Random(1), DICTIONARY_FACTOR * bench.scale.shop_keys)
+    word = next(each for each in words if len(each) == 6)
+    queries = {"a suffix pattern": f"*{word[-3:]}", "an infix pattern": f"*{word[1:4]}*",
+               "a fuzzy word of distance 3": f"%%%{word}%%%"}
+    with started(bench, bench.names[0]) as (server,):
+        with contextlib.closing(server.client()) as client:
+            create(client, "word TEXT NOSTEM tag TAG")
+            client.pipeline(encode(("HSET", key(at), "word", each, "tag", each))
+                            for at, each in enumerate(words))
+            client.command(*search(word))  # waits until the index is up to date
+        return [*(wait_row(bench, SECTION, server, f"{label}, {len(words):,} words",
+                           [search(query, "TIMEOUT", 0)]) for label, query in queries.items()),
+                wait_row(bench, SECTION, server, f"FT.TAGVALS, {len(words):,} tags",
+                         [("FT.TAGVALS", "index", "tag")])]
+
+
+def shop(bench: Bench) -> list[Row]:
+    return [*beside_peer(bench, catalog_rows), *dictionary_rows(bench),
+            *(beside_peer(bench, start_rows) if bench.scale.shop_start_mb else [])]

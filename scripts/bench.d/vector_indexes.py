@@ -4,12 +4,10 @@ sync. Queries are sent in a pipeline on one connection, and ask for ten neighbou
 
 import array
 import contextlib
-import statistics
 import subprocess
 import time
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from typing import Callable, Iterator, NamedTuple, Sequence
+from typing import Callable, NamedTuple, Sequence
 
 import kvrocks
 from comparison import compare, compare_once
@@ -17,6 +15,7 @@ from module_types import started
 from report import Goal, Row
 from sections import Bench, cleaned_up, rotated
 from servers import BenchError, Server, encode
+from waits import Request, requests_per_s, wait_row
 
 PROGRAM = "kvorum_vector_peer"
 SECTION = "vectors"
@@ -38,7 +37,6 @@ BUILD_LIMIT_S = 900
 KVROCKS_FILL_S_PER_SLICE = 2  # of Scale.slices
 KVROCKS_QUERIES = 20
 
-Request = tuple[object, ...]
 Neighbours = list[set[int]]  # for each query, the numbers of the vectors that were found
 
 
@@ -160,17 +158,6 @@ def least_ef(find: Callable[[int], Neighbours], exact: Neighbours) -> Setting:
     return Setting(enough, recall(find(enough), exact))
 
 
-def requests_per_s(server: Server, requests: Sequence[Request]) -> float:
-    data = b"".join(map(encode, [*requests, ("ECHO", "the end")]))
-    with contextlib.closing(server.client()) as client:
-        begin = time.perf_counter()
-        replies = client.exchange(data, b"the end\r\n")
-        seconds = time.perf_counter() - begin
-    if errors := [line for line in replies.splitlines() if line.startswith(b"-")]:
-        raise BenchError(f"{server.name} answers {errors[0].decode()}")
-    return len(requests) / seconds
-
-
 def in_turns(bench: Bench, sides: dict[str, Callable[[], float]]) -> dict[str, list[float]]:
     figures: dict[str, list[float]] = {name: [] for name in sides}
     for turn in range(bench.scale.slices // 2):
@@ -179,37 +166,12 @@ def in_turns(bench: Bench, sides: dict[str, Callable[[], float]]) -> dict[str, l
     return figures
 
 
-def ping_waits_ms(server: Server, meanwhile: Callable[[], object]) -> Iterator[float]:
-    with contextlib.closing(server.client()) as client, ThreadPoolExecutor(1) as thread:
-        work = thread.submit(meanwhile)
-        while True:
-            begin = time.perf_counter()
-            client.command("PING")
-            yield (time.perf_counter() - begin) * 1e3
-            if work.done():
-                work.result()
-                return
-            time.sleep(0.0005)
-
-
-def wait_row(bench: Bench, server: Server, label: str, requests: Sequence[Request]) -> Row:
-    """The median of the slices' longest waits. The machine alone can delay a PING, too."""
-    busy, idle = [], []
-    for _ in range(bench.scale.slices // 4):
-        begin = time.monotonic()
-        busy.append(max(ping_waits_ms(server, partial(requests_per_s, server, requests))))
-        idle.append(max(ping_waits_ms(server, partial(time.sleep, time.monotonic() - begin))))
-    return compare(SECTION, f"longest wait of a PING during {label}", "ms", {server.name: busy},
-                   goal=Goal("ours", at_most=5),
-                   note=f"worst slice {max(busy):.1f} ms; idle {statistics.median(idle):.1f} ms")
-
-
 def memory_row(server: Server, peer: Peer) -> Row:
     with contextlib.closing(server.client()) as client:
         used = int(client.info("memory")["used_memory_dataset"])
     return compare_once(SECTION, f"memory of {server.name} index and values, {peer.count:,}", "MB",
                         {server.name: used / 1e6, "vectors": peer.count * VECTOR_BYTES / 1e6},
-                        goal=Goal("ratio", at_most=2.3),
+                        goal=Goal("ratio", at_most=1.4),
                         note=f"{server.rss_bytes() / 1e6:.0f} MB resident")
 
 
@@ -220,7 +182,7 @@ def scan_rows(bench: Bench, flat: Server, peer: Peer) -> list[Row]:
         "one core reading memory": lambda: peer.bytes_per_s() / 1e9})
     return [compare(SECTION, f"exact scan of {peer.count:,}", "GB/s", rates, higher_is_better=True,
                     goal=Goal("ratio", at_least=0.8)),
-            wait_row(bench, flat, f"exact scans of {peer.count:,}", requests)]
+            wait_row(bench, SECTION, flat, f"exact scans of {peer.count:,}", requests)]
 
 
 def recall_rows(flat: Server, graph: Server, peer: Peer, ef: int) -> list[Row]:
@@ -309,7 +271,7 @@ def aggregate_row(bench: Bench) -> Row:
             client.pipeline(encode(("HSET", f"{PREFIX}{number}", "shop", f"s{number % GROUPS}",
                                     "price", number % 997)) for number in range(count))
         rate = requests_per_s(server, [request])
-        row = wait_row(bench, server, f"GROUPBY over {count:,} keys", [request])
+        row = wait_row(bench, SECTION, server, f"GROUPBY over {count:,} keys", [request])
         row.add_note(f"the aggregate takes {1e3 / rate:,.0f} ms")
         return row
 
