@@ -88,7 +88,11 @@ class Catalog:
         return between.join(self._words[rank - 1] for rank in self.rng.sample(ranks, 2))
 
     def mistyped(self, ranks: range) -> str:
-        word = self.word(ranks)
+        """Avoids words of four letters, which have many neighbours: RediSearch 8.0 also finds some
+        at distance 2, such as bmom for %bomo%, and the totals would differ."""
+        word = ""
+        while len(word) <= 4:
+            word = self.word(ranks)
         at = self.rng.randrange(len(word))
         return word[:at] + self.rng.choice(ascii_lowercase.replace(word[at], "")) + word[at + 1:]
 
