@@ -159,7 +159,7 @@ class Shop:
             finally:
                 stop.set()
         row = mean_row(f"queries, geometric mean, during {WRITES_PER_S:,} overwrites/s", rates)
-        row.add_note(" beside ".join(f"{number(each.result())} writes/s" for each in writers))
+        row.add_note(" beside ".join(f"{each.result():,.0f} writes/s" for each in writers))
         return row
 
     def memory_row(self) -> Row:

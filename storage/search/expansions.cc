@@ -1,5 +1,6 @@
 #include "storage/search/expansions.h"
 
+#include <algorithm>
 #include <span>
 
 #include "base/text.h"
@@ -64,27 +65,21 @@ bool Expansions::proceed() {
   return true;
 }
 
-bool Expansions::visit(const TermColumn& column, const TermPattern& pattern, QueryBudget& of_search,
-                       absl::FunctionRef<void(TermNumber)> visit_term) {
+bool Expansions::add_terms(const TermColumn& column, const TermPattern& pattern,
+                           QueryBudget& of_search, DocumentSet& terms) {
   const auto own = columns_.find(&column);
   if (own == columns_.end() || !own->second.patterns.contains(pattern)) return false;
   Expansion& expansion = own->second.patterns.at(pattern);
-  DocumentSet terms;
-  for (const TermNumber term : expansion.terms) terms.add(term);
-  for (const TermNumber term :
-       std::span(own->second.additions).subspan(expansion.compared_additions)) {
-    terms.add(term);
-  }
-  for (TermNumber from = 0; terms.size() != 0 && of_search.spend(kStepsPerLookup);) {
-    const DocumentPage page = terms.take_first(from, DocumentPage::kSize);
-    from = page.first_number();
-    page.for_each([&](TermNumber term) {
-      if (column.has(term) && (!own->second.added.has(term) ||
-                               expansion.scan->matches(column.text_of(term), of_search))) {
-        visit_term(term);
-      }
-    });
-  }
+  const auto add_if_it_still_matches = [&](TermNumber term) {
+    if (of_search.spend() && column.has(term) &&
+        (!own->second.added.has(term) ||
+         expansion.scan->matches(column.text_of(term), of_search))) {
+      terms.add(term);
+    }
+  };
+  std::ranges::for_each(expansion.terms, add_if_it_still_matches);
+  std::ranges::for_each(std::span(own->second.additions).subspan(expansion.compared_additions),
+                        add_if_it_still_matches);
   return true;
 }
 

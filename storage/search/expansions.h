@@ -8,7 +8,6 @@
 #include <optional>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "storage/search/document_set.h"
 #include "storage/search/index.h"
@@ -21,16 +20,16 @@ namespace kvorum::search {
 [[nodiscard]] const TermColumn& column_of(const Query& query, const Index& index);
 [[nodiscard]] absl::Status too_many_expansions();
 
-class Expansions final : IndexReader {
+class Expansions final : public IndexReader {
  public:
   Expansions(const Query& query, Index& index, QueryBudget& budget);
 
   // False: it has paused.
   bool proceed();
-  // Visits the pattern's terms of this moment in the order of their numbers, on the search's
-  // budget. False: it does not know the pattern. REQUIRES: proceed() has returned true.
-  bool visit(const TermColumn& column, const TermPattern& pattern, QueryBudget& of_search,
-             absl::FunctionRef<void(TermNumber)> visit_term);
+  // Adds the pattern's terms of this moment, on the search's budget. False: it does not know the
+  // pattern. REQUIRES: proceed() has returned true.
+  bool add_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& of_search,
+                 DocumentSet& terms);
 
  private:
   struct Expansion {
@@ -41,7 +40,7 @@ class Expansions final : IndexReader {
   struct OfColumn {
     std::map<TermPattern, Expansion> patterns;
     std::vector<TermNumber> additions;  // in their order
-    DocumentSet added;
+    DocumentSet added;                  // the same
   };
 
   void term_added(const TermColumn& column, TermNumber term) override;

@@ -12,7 +12,8 @@
 // | last | the words of all text fields in their order, as terms |
 //
 // A field has *failed* if its value does not fit its type or a limit. It then counts as missing.
-// Terms are their numbers in a TermColumn. Vectors are in their columns alone.
+// Terms are their numbers in a TermColumn, as varints: common words come early, and get low ones.
+// Vectors are in their columns alone.
 // Extracts are only in memory. Pure.
 #pragma once
 
@@ -92,11 +93,17 @@ struct Occurrences {
   void operator+=(const Occurrences& more) {
     frequency += more.frequency;
     fields |= more.fields;
+    followers |= more.followers;
   }
 
   uint64_t frequency = 0;  // each counts as the weight of its field
   TextFields fields = 0;
+  uint8_t followers = 0;  // the follower_bit() of each word that comes right after it
 };
+// It lets a phrase pass over most documents that have its words apart, without reading them.
+[[nodiscard]] inline uint8_t follower_bit(TermNumber term) {
+  return static_cast<uint8_t>(1U << term % 8);
+}
 
 // Among words, each value of a text field begins with a *mark*, which has the field's weight and
 // bit.
@@ -113,23 +120,26 @@ inline constexpr uint64_t kMaxWeight = 1'000'000;
 
 // Reads a cell of terms. Its *entries* are term numbers and marks.
 struct TermCell {
-  [[nodiscard]] size_t size() const { return bytes.size() / sizeof(uint32_t); }
-  [[nodiscard]] uint32_t operator[](size_t at) const {
-    uint32_t entry = 0;
-    std::memcpy(&entry, bytes.data() + at * sizeof(entry), sizeof(entry));
-    return entry;
+  // Calls visit(uint32_t).
+  template <class Visit>
+  void for_each_entry(Visit visit) const {
+    for (const char* at = bytes.data(); at != bytes.data() + bytes.size();) {
+      uint64_t entry = 0;
+      at = storage::row_format::load_varint(at, entry);
+      visit(static_cast<uint32_t>(entry));
+    }
   }
-  // Calls visit(TermNumber, const Occurrences&) for each single occurrence.
+  // Calls visit(TermNumber, const Occurrences&) for each single occurrence, without followers.
   template <class Visit>
   void for_each_term(Visit visit) const {
     Occurrences once = {1, 1};
-    for (size_t at = 0; at < size(); ++at) {
-      if (const uint32_t entry = (*this)[at]; entry < kFirstValueMark) {
+    for_each_entry([&](uint32_t entry) {
+      if (entry < kFirstValueMark) {
         visit(entry, once);
       } else {
         once = occurrence_after(entry);
       }
-    }
+    });
   }
   [[nodiscard]] Occurrences occurrences_of(TermNumber term) const {
     Occurrences all;

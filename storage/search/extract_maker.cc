@@ -8,6 +8,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
@@ -165,7 +166,7 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
     if (field.bit == 0 || std::ranges::contains(failures_, field.number, &Failure::field)) continue;
     const auto weight = static_cast<uint64_t>(std::clamp(field.weight, 1.0, double{kMaxWeight}));
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
-      cell_ += bytes_in(value_mark({weight, field.bit}));
+      storage::append_varint(value_mark({weight, field.bit}), cell_);
       if (value.empty() && field.index_empty) add_term({}, column, cell_);
       size_t words = 0;
       for_each_word(value, [&](std::string_view word) {
@@ -202,7 +203,7 @@ void ExtractMaker::trim() {
 void ExtractMaker::add_term(std::string_view term, TermColumn& column, std::string& cell) {
   if (!fits_) return;
   const uint64_t terms_before = column.term_count();
-  cell += bytes_in(column.find_or_add(term));
+  storage::append_varint(column.find_or_add(term), cell);
   const size_t bytes = 24 + (column.term_count() == terms_before ? 0 : 320 + 5 * term.size());
   fits_ = bytes <= room_bytes_;
   room_bytes_ -= std::min(bytes, room_bytes_);

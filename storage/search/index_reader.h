@@ -28,6 +28,7 @@ class IndexReader {
   // Its text is still there.
   virtual void term_goes(const TermColumn& /*column*/, TermNumber /*term*/) {}
 
+  [[nodiscard]] bool reads(const List& of_index) const { return list_ == &of_index; }
   // Afterwards the reader must not touch the index. Its budget has an error.
   void index_dropped() {
     list_ = nullptr;

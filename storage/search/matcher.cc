@@ -44,6 +44,7 @@ class Intersection final : public CompositeMatcher {
     std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
     // As in Redis, where the rarest word is next to the second rarest.
     if (!query.nearness.in_order) std::ranges::stable_sort(word_parts_, {}, &Matcher::estimate);
+    if (query.nearness.in_order && query.nearness.slop == 0) tell_words_their_followers();
     marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
     has_only_cheap_parts_ = std::ranges::all_of(query.children, [](const Query& child) {
       return child.children.empty() && child.kind != Query::Kind::kVector;
@@ -70,6 +71,14 @@ class Intersection final : public CompositeMatcher {
 
  private:
   using Ranked = std::pair<uint64_t, Matcher*>;
+
+  void tell_words_their_followers() {
+    for (size_t i = 1; i < children_.size(); ++i) {
+      const std::optional<uint8_t> bits = children_[i]->follower_bits();
+      if (bits.has_value() && children_[i - 1]->follower_bits().has_value())
+        children_[i - 1]->expect_followers(*bits);
+    }
+  }
 
   void filter_by_parts(DocumentPage& documents) {
     // Few candidates mean that the marker has marked just its own matches, and would drop none.

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -55,6 +56,11 @@ class Matcher {
   // For phrases: whether it looks for words at all, and for which.
   [[nodiscard]] virtual bool is_of_words() const { return false; }
   virtual void list_words(std::vector<WordInFields>& /*words*/) const {}
+  // The follower_bit() of all its words. None unless each match has one of them at a position.
+  [[nodiscard]] virtual std::optional<uint8_t> follower_bits() const { return std::nullopt; }
+  // Lets keep_matches() drop documents in which none of these follows its word.
+  // REQUIRES: it has follower_bits().
+  virtual void expect_followers(uint8_t /*bits*/) {}
   // Of an intersection or union: its parts that look for words. Scores depend on this order.
   [[nodiscard]] virtual std::span<const Matcher* const> word_parts() const { return {}; }
 };

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/wide_vectors.h"
-
 namespace kvorum::search {
 namespace {
 
@@ -72,60 +70,24 @@ WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext
   std::ranges::sort(wanted_, {}, [](const Wanted& each) { return each.word.term; });
   for (const Wanted& each : wanted_) may_be_wanted_.set(each.word.term % may_be_wanted_.size());
   may_be_wanted_.set(empty_term_ % may_be_wanted_.size());
-  if (parts.size() >= 2) find_first_pair(*parts[0], *parts[1]);
-}
-
-void WordPositions::find_first_pair(const Matcher& first, const Matcher& second) {
-  // A match may lack the words of a part that has parts.
-  if (!first.word_parts().empty() || !second.word_parts().empty()) return;
-  std::array<FewTerms, 2> pair;
-  std::array<size_t, 2> counts = {};
-  for (const auto& [word, part] : wanted_) {
-    if (part >= 2) continue;
-    if (word.term == empty_term_ || counts[part] == pair[part].size()) return;
-    std::fill(&pair[part][counts[part]++], pair[part].end(), word.term);
-  }
-  if (counts[0] != 0 && counts[1] != 0) first_pair_ = pair;
-}
-
-// Marks and the empty term may lie between two neighbours. The compiler vectorises the loop.
-bool WordPositions::may_have_first_pair(TermCell words) const {
-  context_.budget.spend(kStepsPerLookup + words.size() / 16);
-  return base::with_wide_vectors([words, pair = *first_pair_, empty_term = empty_term_] {
-    const auto is_among = [](uint32_t entry, const FewTerms& terms) {
-      uint32_t is = 0;
-      for (const TermNumber term : terms) is |= entry == term ? 1 : 0;
-      return is;
-    };
-    uint32_t found = 0;
-    for (size_t at = 1; at < words.size(); ++at) {
-      const uint32_t next = words[at];
-      const uint32_t is_between = (next >= kFirstValueMark ? 1 : 0) | (next == empty_term ? 1 : 0);
-      found |= is_among(words[at - 1], pair[0]) & (is_among(next, pair[1]) | is_between);
-    }
-    return found != 0;
-  });
 }
 
 WordPositions::Lists WordPositions::find_in(TermCell words) {
   for (std::vector<Position>& each : positions_) each.clear();
-  Position shift = 0;  // from the place of an entry to its position
+  Position position = 0;
   uint32_t mark = 0;
   TextFields field = 0;
-  context_.budget.spend(positions_.size() + words.size() / 4);
-  for (size_t at = 0; at < words.size(); ++at) {
-    const uint32_t entry = words[at];
+  context_.budget.spend(positions_.size() + words.bytes.size() / 4);
+  words.for_each_entry([&](uint32_t entry) {
     if (entry >= kFirstValueMark) {
-      shift += std::exchange(mark, entry) == entry ? kGapBetweenValues - 2 : -1;
+      if (std::exchange(mark, entry) == entry) position += kGapBetweenValues - 1;
       field = occurrence_after(mark).fields;
     } else if (!may_be_wanted_[entry % may_be_wanted_.size()]) [[likely]] {
-      continue;
-    } else if (entry == empty_term_) {
-      --shift;
-    } else {
-      add_position(entry, field, static_cast<Position>(at) + shift);
+      ++position;
+    } else if (entry != empty_term_) {
+      add_position(entry, field, position++);
     }
-  }
+  });
   Lists places;
   for (const std::vector<Position>& each : positions_) {
     if (!each.empty()) places.emplace_back(each);
@@ -150,14 +112,11 @@ void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
   absl::InlinedVector<TermCell, 32> cells;
   documents.for_each(
       [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
-  const bool needs_first_pair = nearness.in_order && nearness.slop == 0 && first_pair_.has_value();
   size_t next = 0, prefetched = 0;
   documents.keep_if([&](DocumentNumber) {
     for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
       prefetch_words(cells[prefetched]);
-    const TermCell words = cells[next++];
-    return context_.budget.spend() && (!needs_first_pair || may_have_first_pair(words)) &&
-           is_near(find_in(words), nearness, context_.budget);
+    return context_.budget.spend() && is_near(find_in(cells[next++]), nearness, context_.budget);
   });
 }
 

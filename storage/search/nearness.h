@@ -2,10 +2,8 @@
 // of each document that has all the words is read. Belongs to the node's loop.
 #pragma once
 
-#include <array>
 #include <bitset>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -37,12 +35,6 @@ class WordPositions {
     uint32_t part = 0;
   };
 
-  using FewTerms = std::array<TermNumber, 4>;  // the last one is repeated
-
-  // A phrase needs a word of its second part right after one of its first. Few matches of both
-  // have that, and looking for it is much quicker than find_in().
-  void find_first_pair(const Matcher& first, const Matcher& second);
-  [[nodiscard]] bool may_have_first_pair(TermCell words) const;
   // Valid until the next call.
   Lists find_in(TermCell words);
   void add_position(TermNumber term, TextFields field, Position position);
@@ -52,7 +44,6 @@ class WordPositions {
   std::bitset<1024> may_be_wanted_;               // by the last bits of a term's number
   TermNumber empty_term_;                         // of INDEXEMPTY. It takes no position.
   std::vector<std::vector<Position>> positions_;  // of each part
-  std::optional<std::array<FewTerms, 2>> first_pair_;
 };
 
 }  // namespace kvorum::search

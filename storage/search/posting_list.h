@@ -13,19 +13,19 @@
 
 namespace kvorum::search {
 
-// A term in a document. It has the usual Occurrences in two bytes.
+// A term in a document. It has the usual Occurrences in three bytes.
 struct [[gnu::packed]] Posting {
   static Posting of(DocumentNumber document, const Occurrences& occurrences) {
     if (occurrences.frequency > UINT8_MAX || occurrences.fields > UINT8_MAX)
-      return {document, 0, 0};
+      return {document, 0, 0, occurrences.followers};
     return {document, static_cast<uint8_t>(occurrences.frequency),
-            static_cast<uint8_t>(occurrences.fields)};
+            static_cast<uint8_t>(occurrences.fields), occurrences.followers};
   }
-  // If not, they must be counted in the document's extract.
+  // If not, frequency and fields must be counted in the document's extract.
   [[nodiscard]] bool has_occurrences() const { return frequency != 0; }
 
   DocumentNumber document;
-  uint8_t frequency, fields;
+  uint8_t frequency, fields, followers;
 };
 
 class PostingList {

@@ -57,6 +57,7 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
   absl::InlinedVector<Tally, 64> tallies;
   base::LongLoop loop;
   const auto count = [&](TermCell cell, Occurrences Tally::*side) {
+    size_t previous = SIZE_MAX;  // the tally of the word before
     cell.for_each_term([&](TermNumber number, const Occurrences& once) {
       TermTable::Term& term = terms_[number];
       if (term.tally_at == 0) {
@@ -65,11 +66,14 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
       }
       tallies[term.tally_at - 1].*side += once;
       loop.step();
+      if (term.text.size() == 0) return;  // the term of INDEXEMPTY takes no position
+      if (previous != SIZE_MAX) (tallies[previous].*side).followers |= follower_bit(number);
+      previous = term.tally_at - 1;
     });
   };
-  const TermCell first_old = {from.bytes.substr(0, TermTable::kMaxPrefetched * sizeof(TermNumber))};
-  first_old.for_each_term([this](TermNumber number, const Occurrences&) {
+  from.for_each_term([&](TermNumber number, const Occurrences&) {
     prefetch_bytes(&terms_[number], sizeof(TermTable::Term));
+    loop.step();
   });
   count(to, &Tally::after);
   count(from, &Tally::before);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -35,6 +36,8 @@ class TermMatcher final : public Matcher {
       for (const Term& term : group.terms) words.push_back({group.fields, term.number});
     }
   }
+  std::optional<uint8_t> follower_bits() const override;
+  void expect_followers(uint8_t bits) override { followers_ = bits; }
 
  private:
   struct Term {
@@ -59,7 +62,7 @@ class TermMatcher final : public Matcher {
 
   bool add_to_last_group(TermNumber number);
   void add_exact(std::string_view text);
-  void add_pattern(const TermPattern& pattern);
+  void add_expanded_terms();
   void add_forms(const std::string& word, TextFields fields);
 
   [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
@@ -75,6 +78,7 @@ class TermMatcher final : public Matcher {
   const TermColumn& column_;
   std::vector<Group> groups_;
   uint64_t postings_ = 0;
+  std::optional<uint8_t> followers_;
   // Where mark() goes on.
   size_t marked_groups_ = 0, marked_terms_ = 0;
   DocumentNumber next_to_mark_ = 0;
@@ -86,7 +90,10 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
       column_(column_of(query, context.index)),
       groups_{{is_of_words() ? query.text_fields : kAllTextFields}} {
   if (query.kind == Query::Kind::kMissing) add_exact(query.field->name);
-  for (const TermPattern& pattern : query.terms) add_pattern(pattern);
+  add_expanded_terms();
+  for (const TermPattern& pattern : query.terms) {
+    if (!pattern.is_expanded()) add_exact(pattern.text);
+  }
   if (is_of_words() && query.terms.front().kind == TermPattern::Kind::kStemmed) {
     add_forms(query.terms.front().text,
               query.text_fields & context.index.definition().stemmed_fields);
@@ -109,15 +116,31 @@ void TermMatcher::add_exact(std::string_view text) {
   if (const std::optional<TermNumber> number = column_.find(text)) add_to_last_group(*number);
 }
 
-void TermMatcher::add_pattern(const TermPattern& pattern) {
-  if (!pattern.is_expanded()) return add_exact(pattern.text);
+// The terms pass through a set, as sorting very many would keep other clients waiting.
+void TermMatcher::add_expanded_terms() {
   QueryBudget& budget = context_.budget;
-  const auto add = [&](TermNumber number) {
-    if (++context_.expanded_terms > kMaxExpansions) budget.fail(too_many_expansions());
-    add_to_last_group(number);
+  DocumentSet terms;
+  const auto check_count = [&] {
+    if (context_.expanded_terms + terms.size() > kMaxExpansions) budget.fail(too_many_expansions());
   };
-  if (context_.ahead == nullptr || !context_.ahead->visit(column_, pattern, budget, add))
-    PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, add);
+  for (const TermPattern& pattern : query_.terms) {
+    if (!pattern.is_expanded()) continue;
+    if (context_.ahead != nullptr && context_.ahead->add_terms(column_, pattern, budget, terms))
+      continue;
+    PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, [&](TermNumber number) {
+      terms.add(number);
+      check_count();
+    });
+  }
+  check_count();
+  context_.expanded_terms += terms.size();
+  if (terms.size() == 0 || !budget.may_allocate(terms.size() * sizeof(Term))) return;
+  groups_.back().terms.reserve(terms.size());
+  for (TermNumber from = 0; terms.size() != 0;) {
+    const DocumentPage page = terms.take_first(from, DocumentPage::kSize);
+    from = page.first_number();
+    page.for_each([this](TermNumber number) { add_to_last_group(number); });
+  }
 }
 
 // As in Redis, the other forms count as one word, and the stem as another.
@@ -132,6 +155,19 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
   column_.visit_with_stem(
       stem, [this](std::string_view, TermNumber number) { return add_to_last_group(number); });
   groups_.back().documents = postings_ - before;
+}
+
+std::optional<uint8_t> TermMatcher::follower_bits() const {
+  if (!is_of_words()) return std::nullopt;
+  const std::optional<TermNumber> without_position = column_.find({});
+  uint8_t bits = 0;
+  for (const Group& group : groups_) {
+    for (const Term& term : group.terms) {
+      if (term.number == without_position) return std::nullopt;
+      bits |= follower_bit(term.number);
+    }
+  }
+  return bits;
 }
 
 bool TermMatcher::mark(DocumentSet& candidates) {
@@ -223,7 +259,7 @@ void TermMatcher::find_by_extract(Group& group, DocumentNumber document, const F
   const Document& stored = context_.index.documents()[document];
   const TermCell cell =
       is_of_words() ? stored.words() : TermCell{values_in(stored.extract(), query_.field->number)};
-  if (!context_.budget.spend(kStepsPerLookup * (1 + cell.size()))) return;
+  if (!context_.budget.spend(kStepsPerLookup * (1 + cell.bytes.size() / 2))) return;
   absl::InlinedVector<Term*, 8> terms;
   cell.for_each_term([&](TermNumber number, const Occurrences&) {
     const auto term = std::ranges::lower_bound(group.terms, number, {}, &Term::number);
@@ -241,16 +277,22 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
   const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
   const auto first_fields = static_cast<uint8_t>(group.fields);
   // Loops without a branch, as it is a toss-up whether a document is a candidate.
-  std::array<Posting, PostingList::kBlockPostings + 1> buffer;
-  size_t count = 0;
+  // A score counts all of a document's terms, whatever follows them.
+  const bool any_follower = finding.scores != nullptr || !followers_.has_value();
+  const auto is_wanted = [&, followers = followers_.value_or(0)](const Posting& posting) {
+    const bool is_followed = (posting.followers & followers) != 0;
+    return static_cast<bool>(int{finding.candidates.has(posting.document)} &
+                             (int{any_follower} | int{is_followed}));
+  };
   if (finding.scores == nullptr && (!are_words || group.fields == kAllTextFields)) {
-    for (const Posting& posting : postings)
-      finding.found.add(posting.document, finding.candidates.has(posting.document));
+    for (const Posting& posting : postings) finding.found.add(posting.document, is_wanted(posting));
     return;
   }
+  std::array<Posting, PostingList::kBlockPostings + 1> buffer;
+  size_t count = 0;
   for (const Posting& posting : postings) {
     buffer[count] = posting;
-    count += finding.candidates.has(posting.document) ? 1 : 0;
+    count += is_wanted(posting) ? 1 : 0;
   }
   const Scorer& scorer = context_.scorer;
   if (finding.scores != nullptr && std::isnan(term.factor))
@@ -261,7 +303,7 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
     uint64_t frequency = posting.frequency;
     if (are_words && !posting.has_occurrences()) [[unlikely]] {
       const TermCell words = context_.index.documents()[document].words();
-      if (!context_.budget.spend(kStepsPerLookup + words.size() / 8)) return;
+      if (!context_.budget.spend(kStepsPerLookup + words.bytes.size() / 8)) return;
       const Occurrences occurrences = words.occurrences_of(term.number);
       if ((occurrences.fields & group.fields) == 0) continue;
       frequency = occurrences.frequency;

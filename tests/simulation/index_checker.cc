@@ -20,10 +20,11 @@ std::vector<std::string> spelled_out(const search::Index& index, search::Documen
   const auto add_cell = [&](const search::TermColumn* terms) {
     const search::TermCell cell = {cells.next()};
     texts.emplace_back(terms == nullptr ? cell.bytes : "terms");
-    for (size_t i = 0; terms != nullptr && i < cell.size(); ++i) {
-      texts.push_back(cell[i] < search::kFirstValueMark ? std::string(terms->text_of(cell[i]))
-                                                        : base::concat("mark ", cell[i]));
-    }
+    if (terms == nullptr) return;
+    cell.for_each_entry([&](uint32_t entry) {
+      texts.push_back(entry < search::kFirstValueMark ? std::string(terms->text_of(entry))
+                                                      : base::concat("mark ", entry));
+    });
   };
   add_cell(nullptr);
   for (const search::Field& field : index.definition().fields) {

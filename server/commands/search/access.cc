@@ -1,15 +1,15 @@
 #include "server/commands/search/access.h"
 
-#include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/engine/access/account.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_readiness.h"
+#include "server/engine/search/index_rights.h"
 #include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"
@@ -56,22 +56,12 @@ NamedIndex* open_for_query(CommandContext& context) {
 
 bool check_index_rights(CommandContext& context,
                         const absl::StatusOr<search::Definition>& definition, KeyUse use) {
-  if (!context.session.login.restricted) return true;
-  const std::vector<std::string> prefixes =
-      definition.ok() ? definition->prefixes : std::vector<std::string>(1);
-  const auto is_index = [&](std::string_view name) { return is_word(context.arguments[1], name); };
-  std::string_view denied;
-  for (const Selector& selector : context.session.login.account->user().selectors()) {
-    const Selector::Verdict verdict = selector.verdict_on(context.command);
-    if (!verdict.allowed && std::ranges::none_of(verdict.first_arguments, is_index)) continue;
-    const auto first_denied = std::ranges::find_if_not(
-        prefixes, [&](const std::string& prefix) { return selector.allows_prefix(prefix, use); });
-    if (first_denied == prefixes.end()) return true;
-    denied = *first_denied;
-  }
+  const std::optional<std::string> denied =
+      denied_prefix(context.session, context.command, context.arguments[1], definition, use);
+  if (!denied.has_value()) return true;
   // For ACL LOG. The error is Redis's for indexes.
   std::ignore = deny(context.node, context.session, context.command,
-                     {Denial::Reason::kKey, base::concat(denied, "*")});
+                     {Denial::Reason::kKey, base::concat(*denied, "*")});
   return fail_with(context,
                    "NOPERM User does not have the required permissions to query the index");
 }

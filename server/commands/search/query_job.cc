@@ -3,10 +3,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
 #include "base/long_work.h"
 #include "server/engine/dispatch/late_read.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/search/pattern_job.h"
 
@@ -17,8 +17,7 @@ QueryJob::QueryJob(Node& node, uint64_t timeout_ms)
 
 search::Expansions* QueryJob::take_over_patterns(const Session& session) {
   PatternJob* const patterns = session.reads.patterns.get();
-  if (patterns == nullptr) return nullptr;
-  CHECK(patterns->is_done());
+  if (patterns == nullptr || !patterns->is_done()) return nullptr;
   count_earlier_work(patterns->worked_us());
   budget_.fail(patterns->status());
   return status().ok() ? &patterns->expansions() : nullptr;
@@ -47,19 +46,30 @@ void QueryJob::row_written(size_t elements) {
   ++row_count_;
   elements_ += elements;
   budget_.spend(16 + (rows_.size() - std::exchange(counted_bytes_, rows_.size())) / 32);
-  if (rows_.size() > task_.options.max_reply_bytes)
+  if (full_bytes_ + rows_.size() > task_.options.max_reply_bytes)
     budget_.fail(absl::OutOfRangeError(std::string(kReplyTooLong)));
-  // Grow the buffer here, in a copy that checks the memory limit and sends heartbeats.
-  const bool grows_soon =
-      rows_.size() > base::kStretchBytes && rows_.size() > rows_.capacity() / 8 * 7;
-  if (grows_soon && budget_.may_allocate(2 * rows_.size())) base::reserve_long(rows_, rows_.size());
+  constexpr size_t kPieceBytes = 512 << 10;
+  if (rows_.size() < kPieceBytes / 8 * 7 || !budget_.may_allocate(kPieceBytes)) return;
+  full_bytes_ += std::exchange(counted_bytes_, 0);
+  full_pieces_.push_back(std::exchange(rows_, {}));
+  rows_.reserve(kPieceBytes - 1);
 }
 
 void QueryJob::reply_bare_rows(CommandContext& context) {
-  if (context.reply.has_room(rows_.size()))
-    base::append_long(context.session.output.buffer(), rows_);
+  OutputQueue& output = context.session.output;
+  if (context.reply.has_room(full_bytes_ + rows_.size())) {
+    const bool shares = context.session.may_share_reply();
+    if (!shares && full_bytes_ != 0)
+      base::reserve_long(output.buffer(), full_bytes_ + rows_.size());
+    for (std::string& piece : full_pieces_) {
+      shares ? output.append_shared(context.node.gates().shared().share(std::move(piece)))
+             : base::append_long(output.buffer(), std::exchange(piece, {}));
+    }
+    base::append_long(output.buffer(), rows_);
+  }
+  full_pieces_.clear();
   std::string().swap(rows_);
-  row_count_ = elements_ = counted_bytes_ = 0;
+  full_bytes_ = row_count_ = elements_ = counted_bytes_ = 0;
 }
 
 void QueryJob::reply_rows(CommandContext& context, uint64_t total) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "server/engine/command/command.h"
 #include "server/engine/search/sliced_query.h"
@@ -40,8 +41,10 @@ class QueryJob : public SlicedQuery {
   void reply_or_fail(CommandContext& context);
 
   resp::Protocol protocol_ = resp::Protocol::kResp2;
+  // The rows lie in pieces, so neither their growth nor the reply copies all of them.
+  std::vector<std::string> full_pieces_;
   std::string rows_;
-  size_t row_count_ = 0, elements_ = 0, counted_bytes_ = 0;
+  size_t full_bytes_ = 0, row_count_ = 0, elements_ = 0, counted_bytes_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -6,8 +6,10 @@
 #include "base/text.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/search/index_readiness.h"
+#include "server/engine/search/index_rights.h"
 #include "server/engine/search/pattern_job.h"
 #include "server/engine/session/session.h"
+#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 
@@ -195,16 +197,22 @@ bool IndexUpkeep::must_wait_for_receipt(const Session& session, const Command& c
 
 bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& command,
                                          resp::Arguments arguments) {
-  std::shared_ptr<PatternJob>& job = session.reads.patterns;
-  if (job != nullptr) {
-    session.reads.waiting_work_us = job->worked_us();
-    return !job->is_done();
-  }
   if (!(command.flags & command_flag::kReadsIndex) ||
       !PatternJob::may_be_needed(command, arguments))
     return false;
   NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
-  if (named == nullptr || named->ready_fields == 0) return false;
+  std::shared_ptr<PatternJob>& job = session.reads.patterns;
+  // Without the check of rights, the time until the refusal would tell of the index's words.
+  if (named == nullptr || named->ready_fields == 0 ||
+      session.database != storage::kIndexedDatabase ||
+      denied_prefix(session, command, arguments[1], named->definition, kReadsKey).has_value()) {
+    job = nullptr;
+    return false;
+  }
+  if (job != nullptr && job->expansions().reads(named->index->readers())) {
+    session.reads.waiting_work_us = job->worked_us();
+    return !job->is_done();
+  }
   job = PatternJob::create(task_, *named, command, arguments, !long_searches_.holds_memory());
   if (job != nullptr) long_searches_.begin(job);
   return job != nullptr && !job->is_done();

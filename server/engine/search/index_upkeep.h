@@ -64,7 +64,8 @@ class IndexUpkeep {
   // yet to confirm. False once that page is older than write-timeout-ms.
   [[nodiscard]] bool must_wait_for_receipt(const Session& session, const Command& command,
                                            resp::Arguments arguments);
-  // True while the session's PatternJob is at work. The first call for a command begins it.
+  // True while the session's PatternJob is at work. It begins one if there is none for the index
+  // that the command names now.
   [[nodiscard]] bool must_wait_for_patterns(Session& session, const Command& command,
                                             resp::Arguments arguments);
   // For /ready, once the node has caught up with the log: true until the indexes that were there at

@@ -39,8 +39,7 @@ struct ReadState {
   // What the command has waited for does not matter to the next one.
   void command_done() {
     if (wait) wait.reset();
-    if (patterns == nullptr) return;
-    patterns.reset();
+    if (patterns != nullptr) patterns.reset();
     waiting_work_us = 0;
   }
   void see(storage::Position position) { seen = std::max(seen, position); }

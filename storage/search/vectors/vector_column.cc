@@ -1,6 +1,7 @@
 #include "storage/search/vectors/vector_column.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -19,9 +20,11 @@ void VectorColumn::replace(DocumentNumber document, VectorBlock block) {
   if (vectors.data() == present.data()) return;
   if (vectors == present) {
     if (!block.is_shared() && !store_.block_of(document).is_shared()) return;
-    if (in_job_ == nullptr) return move_to(document, std::move(block));
     moving_bytes_ += store_.block_of(document).held_bytes();
     moves_[document] = std::move(block);
+    // Stopping the linker takes longer than a write, so many moves share one stop.
+    constexpr size_t kMostMovingBytes = 256 << 10;
+    if (in_job_ == nullptr || moving_bytes_ > kMostMovingBytes) make_moves();
     return;
   }
   VectorBlock old = store_.exchange(document, std::move(block));
@@ -39,13 +42,22 @@ void VectorColumn::replace(DocumentNumber document, VectorBlock block) {
   keeper->dead_blocks.push_back(std::move(old));
 }
 
-void VectorColumn::move_to(DocumentNumber document, VectorBlock block) {
-  CHECK(in_job_ == nullptr && block.view().size() == store_.vector_bytes());
-  for (GraphState* linked : {current_.get(), replacement_.get()}) {
-    if (linked != nullptr && linked->first_nodes[document] != kNoNode)
-      linked->graph->set_vector(linked->first_nodes[document], block.view().data());
+void VectorColumn::make_moves() {
+  if (in_job_ != nullptr && job_nodes_.empty()) return;  // the graph is being copied
+  std::optional<VectorGraph::Reader> stopped_linker;
+  if (in_job_ != nullptr) stopped_linker.emplace(*in_job_->graph);
+  for (auto& [document, block] : std::exchange(moves_, {})) {
+    CHECK_EQ(block.view().size(), store_.vector_bytes());
+    if (std::ranges::contains(job_nodes_, document, &VectorGraph::Node::document)) {
+      moves_[document] = std::move(block);
+      continue;
+    }
+    for (GraphState* linked : {current_.get(), replacement_.get()}) {
+      if (linked != nullptr && linked->first_nodes[document] != kNoNode)
+        linked->graph->set_vector(linked->first_nodes[document], block.view().data());
+    }
+    moving_bytes_ -= store_.exchange(document, std::move(block)).held_bytes();
   }
-  store_.exchange(document, std::move(block));
 }
 
 void VectorColumn::forget_move(DocumentNumber document) {
@@ -131,13 +143,11 @@ LinkJob VectorColumn::begin_linking(GraphState& linked, size_t spare_bytes) {
 
 void VectorColumn::end_job() {
   GraphState* const linked = std::exchange(in_job_, nullptr);
-  for (auto& [document, block] : std::exchange(moves_, {})) move_to(document, std::move(block));
-  moving_bytes_ = 0;
-  if (job_nodes_.empty()) return;
-  linked->extent = linked->graph->extent();
+  if (!job_nodes_.empty()) linked->extent = linked->graph->extent();
   for (const VectorGraph::Node& node : std::exchange(job_nodes_, {})) {
     if (linked->first_nodes[node.document] != kNoNode) linked->unlinked.erase(node.document);
   }
+  make_moves();
 }
 
 size_t VectorColumn::to_link() const {

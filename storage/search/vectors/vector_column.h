@@ -5,7 +5,7 @@
 // vector is kept. When many are dead, a second graph is built as the current one's *replacement*.
 //
 // A write to a hash can leave its vector the same, but in another leaf. The nodes then follow it
-// there, between two jobs, so that the old leaf is freed.
+// there, so that the old leaf is freed.
 //
 // A graph counts as memory from the moment when its vectors are there, so linking adds nothing.
 // Where the room for a second graph or for a copy is lacking, the graph is freed and begun again.
@@ -92,8 +92,8 @@ class VectorColumn {
   // The capacity that it has, or will get for the vectors that are there.
   [[nodiscard]] size_t promised_capacity(const GraphState& linked) const;
   [[nodiscard]] size_t graph_bytes(size_t capacity) const;
-  // For a block with the same vectors. REQUIRES: no job is running.
-  void move_to(DocumentNumber document, VectorBlock block);
+  // Those that the running job allows.
+  void make_moves();
   void forget_move(DocumentNumber document);
 
   VectorStore store_;
@@ -101,7 +101,7 @@ class VectorColumn {
   std::unique_ptr<GraphState> current_, replacement_;
   GraphState* in_job_ = nullptr;
   std::vector<VectorGraph::Node> job_nodes_;            // none: the job makes the graph grow
-  absl::btree_map<DocumentNumber, VectorBlock> moves_;  // for the end of the job
+  absl::btree_map<DocumentNumber, VectorBlock> moves_;  // to blocks with the same vector
   size_t moving_bytes_ = 0;                             // of their old blocks
   uint64_t jobs_ = 0, generation_ = 0;
   bool is_released_ = false;

@@ -28,7 +28,8 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
     return node;
   }
 
-  Node node(NodeNumber number) const { return node_at(hnsw.getDataByInternalId(number)); }
+  const void* address_of(NodeNumber number) const { return hnsw.getDataByInternalId(number); }
+  Node node(NodeNumber number) const { return node_at(address_of(number)); }
   std::span<const NodeNumber> links(NodeNumber number, int level) const {
     hnswlib::linklistsizeint* const list = hnsw.get_linklist_at_level(number, level);
     return {list + 1, hnsw.getListCount(list)};
@@ -58,15 +59,14 @@ class VectorGraph::Library final : hnswlib::SpaceInterface<float> {
   void add_link(NodeNumber from, NodeNumber to, int level);
   void choose_and_set_links(NodeNumber number, int level, Neighbours candidates, size_t most);
   float distance_between(NodeNumber a, NodeNumber b) {
-    return graph_.distance_for_linker(node(a), node(b));
+    return graph_.distance_for_linker(address_of(a), address_of(b));
   }
 
   size_t get_data_size() override { return sizeof(Node); }
   void* get_dist_func_param() override { return &graph_; }
   hnswlib::DISTFUNC<float> get_dist_func() override {
     return [](const void* a, const void* b, const void* graph) {
-      return static_cast<VectorGraph*>(const_cast<void*>(graph))
-          ->distance_for_linker(node_at(a), node_at(b));
+      return static_cast<VectorGraph*>(const_cast<void*>(graph))->distance_for_linker(a, b);
     };
   }
 
@@ -113,12 +113,12 @@ std::vector<VectorGraph::Library::Neighbours> VectorGraph::Library::find_neighbo
     const Node& added, int top_level) {
   if (distinct_nodes_ == 0) return {};
   const NodeNumber entry = hnsw.enterpoint_node_;
-  Neighbour nearest{graph_.distance_for_linker(added, node(entry)), entry};
+  Neighbour nearest{graph_.distance_for_linker(&added, address_of(entry)), entry};
   int level = hnsw.maxlevel_;
   while (level > top_level) {
     const NodeNumber from = nearest.second;
     for (const NodeNumber each : links(from, level)) {
-      const float distance = graph_.distance_for_linker(added, node(each));
+      const float distance = graph_.distance_for_linker(&added, address_of(each));
       if (distance < nearest.first) nearest = {distance, each};
     }
     if (nearest.second == from) --level;
@@ -137,7 +137,7 @@ std::vector<VectorGraph::Library::Neighbours> VectorGraph::Library::find_neighbo
 
 // An equal vector is as far away as the vector is from itself. By IP, others can be nearer.
 NodeNumber VectorGraph::Library::find_equal(const Node& added, const Neighbours& neighbours) {
-  const float own_distance = graph_.distance_for_linker(added, added);
+  const float own_distance = graph_.distance_for_linker(&added, &added);
   NodeNumber equal = kNoNode;
   for (const auto& [distance, number] : neighbours) {
     if (std::abs(distance - own_distance) <= 0x1p-20F && graph_.may_read_vectors() &&
@@ -217,10 +217,11 @@ bool VectorGraph::may_read_vectors() {
   return !abandoned_;
 }
 
-float VectorGraph::distance_for_linker(const Node& a, const Node& b) {
+float VectorGraph::distance_for_linker(const void* a, const void* b) {
   if (!may_read_vectors()) return 0;
+  const char *const of_a = Library::node_at(a).vector, *const of_b = Library::node_at(b).vector;
   return static_cast<float>(
-      std::clamp(distance_(a.vector, b.vector, field_.dimensions, b.vector), -0x1p127, 0x1p127));
+      std::clamp(distance_(of_a, of_b, field_.dimensions, of_b), -0x1p127, 0x1p127));
 }
 
 VectorGraph::Extent VectorGraph::extent() const { return library_->extent(); }

@@ -56,7 +56,8 @@ class VectorGraph {
   // --- For the loop.
   // REQUIRES: the linker is not at work, and has linked a node.
   [[nodiscard]] Extent extent() const;
-  // For a vector that has moved. REQUIRES: the linker is not at work.
+  // For a vector that has moved.
+  // REQUIRES: the linker is not at work; or a Reader exists, and the node is none of its job.
   void set_vector(NodeNumber number, const char* vector);
   // Afterwards the linker reads no vector, so they may be freed.
   void abandon();
@@ -88,7 +89,8 @@ class VectorGraph {
 
   // Lets readers go first. False: the graph is abandoned.
   bool may_read_vectors();
-  float distance_for_linker(const Node& a, const Node& b);
+  // Of two Nodes at these addresses. It reads them after the readers, who may move their vectors.
+  float distance_for_linker(const void* a, const void* b);
 
   const VectorField field_;
   const DistanceFunction distance_;

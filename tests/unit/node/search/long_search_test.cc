@@ -116,19 +116,35 @@ TEST_F(LongSearch, TheValuesOfATagAreThoseOfItsFirstMoment) {
   EXPECT_TRUE(late_reply(*reader_) == expected);
 }
 
-TEST_F(LongSearch, PatternsAndTagValuesFailIfTheirIndexIsReplaced) {
+TEST_F(LongSearch, IfTheIndexIsReplacedPatternsBeginAgainAndTagValuesFail) {
   prepare_unique();
-  const Words search = with_vector("FT.SEARCH", "*zz*", "");
+  const Words search = with_vector("FT.SEARCH", "*zz*", "NOCONTENT");
   ASSERT_NE(execute(*reader_, search), Execution::kDone);
   Session& lister = connect();
   execute(lister, {"FT.TAGVALS", "i", "t"});
   execute(*client, {"FLUSHALL"});
   execute(*client, {"FT.CREATE", "i", "SCHEMA", "w", "TEXT"});
+  execute(*client, {"HSET", "k", "w", "pizza"});
   while (execute(*reader_, search) != Execution::kDone) tick();
-  for (Session* each : {reader_, &lister}) {
-    EXPECT_EQ(late_reply(*each),
-              "-TRYAGAIN The index was dropped or rebuilt during the search\r\n");
-  }
+  EXPECT_EQ(late_reply(*reader_), "*2\r\n:1\r\n$1\r\nk\r\n");
+  EXPECT_EQ(late_reply(lister), "-TRYAGAIN The index was dropped or rebuilt during the search\r\n");
+}
+
+TEST_F(LongSearch, NoPatternIsExpandedForAUserWhoMayNotReadTheIndex) {
+  prepare_unique();
+  check("ACL SETUSER u on nopass ~other:* +ft.search -> +OK");
+  execute(*reader_, {"AUTH", "u", "any"});
+  EXPECT_EQ(late_reply(*reader_), "+OK\r\n");
+  EXPECT_EQ(execute(*reader_, with_vector("FT.SEARCH", "*zz*", "")), Execution::kDone);
+  EXPECT_TRUE(late_reply(*reader_).starts_with("-NOPERM"));
+}
+
+TEST_F(LongSearch, AReplyOfManyPiecesIsTheSameAsInATransaction) {
+  prepare_unique();
+  for (uint64_t i = 0; i < 300; ++i)
+    execute(*client, {"HSET", base::concat("k", i), "long", std::string(50 * i, 'x')});
+  link();
+  expect_one_moment(with_vector("FT.SEARCH", "*", "LIMIT 0 10000"));
 }
 
 TEST_F(LongSearch, ASearchGivesWhatItWouldHaveGivenAtOnce) {

@@ -74,6 +74,18 @@ TEST_F(SharedVectors, TheIndexFollowsAVectorWhoseHashChanges) {
   EXPECT_GE(count_found(), 98);
 }
 
+TEST_F(SharedVectors, WritesDuringAJobDoNotHoldEachVectorTwice) {
+  for (int jobs = 0; jobs < 20; ++jobs, host.run_one(Lane::kLinker)) node->index_upkeep().tick();
+  ASSERT_NE(index().vector_columns()[0]->to_link(), 0u);
+  const size_t before = index_bytes();
+  for (uint64_t number = 0; number < kKeys; ++number)
+    execute(*client, {"HINCRBY", base::concat("k", number), "views", "1"});
+  EXPECT_LT(index_bytes(), before + kKeys * kBytes / 4);
+  link();
+  EXPECT_EQ(count_shared(), kKeys);
+  EXPECT_GE(count_found(), 98);
+}
+
 TEST_F(SharedVectors, AVectorThatComesBackAtItsOldAddressIsFoundOnce) {
   link();
   for (uint64_t number = 0; number < 100; ++number) {
