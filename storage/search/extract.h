@@ -17,6 +17,7 @@
 // Extracts are only in memory. Pure.
 #pragma once
 
+#include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -98,11 +99,19 @@ struct Occurrences {
 
   uint64_t frequency = 0;  // each counts as the weight of its field
   TextFields fields = 0;
-  uint8_t followers = 0;  // the follower_bit() of each word that comes right after it
+  uint8_t followers = 0;  // the follower_bits() of each word that comes right after it
 };
-// It lets a phrase pass over most documents that have its words apart, without reading them.
-[[nodiscard]] inline uint8_t follower_bit(TermNumber term) {
-  return static_cast<uint8_t>(1U << term % 8);
+// Three bits of eight. A phrase passes over the documents in which the followers of one of its
+// words lack a bit of the next, without reading their extracts.
+[[nodiscard]] inline uint8_t follower_bits(TermNumber term) {
+  static constexpr auto kAll = [] {
+    std::array<uint8_t, 56> all = {};
+    for (unsigned bits = 0, count = 0; count < all.size(); ++bits) {
+      if (std::popcount(bits) == 3) all[count++] = static_cast<uint8_t>(bits);
+    }
+    return all;
+  }();
+  return kAll[term % kAll.size()];
 }
 
 // Among words, each value of a text field begins with a *mark*, which has the field's weight and

@@ -74,9 +74,8 @@ class Intersection final : public CompositeMatcher {
 
   void tell_words_their_followers() {
     for (size_t i = 1; i < children_.size(); ++i) {
-      const std::optional<uint8_t> bits = children_[i]->follower_bits();
-      if (bits.has_value() && children_[i - 1]->follower_bits().has_value())
-        children_[i - 1]->expect_followers(*bits);
+      if (children_[i - 1]->has_position() && children_[i]->has_position())
+        children_[i - 1]->expect_next(*children_[i]);
     }
   }
 

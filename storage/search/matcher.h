@@ -6,9 +6,9 @@
 // changed since it was made, and must be given no others. Belongs to the node's loop.
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -56,11 +56,13 @@ class Matcher {
   // For phrases: whether it looks for words at all, and for which.
   [[nodiscard]] virtual bool is_of_words() const { return false; }
   virtual void list_words(std::vector<WordInFields>& /*words*/) const {}
-  // The follower_bit() of all its words. None unless each match has one of them at a position.
-  [[nodiscard]] virtual std::optional<uint8_t> follower_bits() const { return std::nullopt; }
-  // Lets keep_matches() drop documents in which none of these follows its word.
-  // REQUIRES: it has follower_bits().
-  virtual void expect_followers(uint8_t /*bits*/) {}
+  // Whether each of its matches has one of its words at a position.
+  [[nodiscard]] virtual bool has_position() const { return false; }
+  // Lets keep_matches() drop documents in which no word of `next` follows one of its own.
+  // REQUIRES: has_position(), of both.
+  virtual void expect_next(const Matcher& /*next*/) {}
+  // The values of Occurrences::followers that may include one of its words.
+  [[nodiscard]] virtual std::bitset<256> followers_with_it() const { return {}; }
   // Of an intersection or union: its parts that look for words. Scores depend on this order.
   [[nodiscard]] virtual std::span<const Matcher* const> word_parts() const { return {}; }
 };

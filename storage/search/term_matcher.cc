@@ -36,8 +36,9 @@ class TermMatcher final : public Matcher {
       for (const Term& term : group.terms) words.push_back({group.fields, term.number});
     }
   }
-  std::optional<uint8_t> follower_bits() const override;
-  void expect_followers(uint8_t bits) override { followers_ = bits; }
+  bool has_position() const override;
+  void expect_next(const Matcher& next) override { followers_ = next.followers_with_it(); }
+  std::bitset<256> followers_with_it() const override;
 
  private:
   struct Term {
@@ -78,7 +79,7 @@ class TermMatcher final : public Matcher {
   const TermColumn& column_;
   std::vector<Group> groups_;
   uint64_t postings_ = 0;
-  std::optional<uint8_t> followers_;
+  std::bitset<256> followers_ = std::bitset<256>().set();  // those of a match
   // Where mark() goes on.
   size_t marked_groups_ = 0, marked_terms_ = 0;
   DocumentNumber next_to_mark_ = 0;
@@ -157,17 +158,25 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
   groups_.back().documents = postings_ - before;
 }
 
-std::optional<uint8_t> TermMatcher::follower_bits() const {
-  if (!is_of_words()) return std::nullopt;
-  const std::optional<TermNumber> without_position = column_.find({});
-  uint8_t bits = 0;
+bool TermMatcher::has_position() const {
+  const std::optional<TermNumber> empty = column_.find({});  // of INDEXEMPTY
+  const auto has_empty = [&](const Group& group) {
+    return empty.has_value() && std::ranges::binary_search(group.terms, *empty, {}, &Term::number);
+  };
+  return is_of_words() && std::ranges::none_of(groups_, has_empty);
+}
+
+std::bitset<256> TermMatcher::followers_with_it() const {
+  std::bitset<256> values;
   for (const Group& group : groups_) {
     for (const Term& term : group.terms) {
-      if (term.number == without_position) return std::nullopt;
-      bits |= follower_bit(term.number);
+      const unsigned bits = follower_bits(term.number);
+      if (values[bits]) continue;
+      for (unsigned value = bits; value < values.size(); value = (value + 1) | bits)
+        values.set(value);
     }
   }
-  return bits;
+  return values;
 }
 
 bool TermMatcher::mark(DocumentSet& candidates) {
@@ -276,13 +285,12 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
                               const Finding& finding) {
   const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
   const auto first_fields = static_cast<uint8_t>(group.fields);
-  // Loops without a branch, as it is a toss-up whether a document is a candidate.
   // A score counts all of a document's terms, whatever follows them.
-  const bool any_follower = finding.scores != nullptr || !followers_.has_value();
-  const auto is_wanted = [&, followers = followers_.value_or(0)](const Posting& posting) {
-    const bool is_followed = (posting.followers & followers) != 0;
-    return static_cast<bool>(int{finding.candidates.has(posting.document)} &
-                             (int{any_follower} | int{is_followed}));
+  const bool any_follower = finding.scores != nullptr || followers_.all();
+  // No branch depends on the posting, as it is a toss-up whether its document is a candidate.
+  const auto is_wanted = [&](const Posting& posting) {
+    const bool is_followed = any_follower || followers_.test(posting.followers);
+    return (int{finding.candidates.has(posting.document)} & int{is_followed}) != 0;
   };
   if (finding.scores == nullptr && (!are_words || group.fields == kAllTextFields)) {
     for (const Posting& posting : postings) finding.found.add(posting.document, is_wanted(posting));

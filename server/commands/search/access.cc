@@ -6,10 +6,10 @@
 
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/index_rights.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_readiness.h"
-#include "server/engine/search/index_rights.h"
 #include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"

@@ -15,6 +15,7 @@
 #include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/dispatch/growing_reply.h"
 #include "server/engine/dispatch/holds.h"
+#include "server/engine/dispatch/index_rights.h"
 #include "server/engine/dispatch/newest_changes.h"
 #include "server/engine/dispatch/other_nodes.h"
 #include "server/engine/dispatch/oversized_keys.h"
@@ -70,9 +71,13 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 
 bool waits_for_background_work(Node& node, Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
+  const auto may_read = [&](const search::NamedIndex& named) {
+    return !denied_prefix(session, inner.command, inner.arguments[1], named.definition, kReadsKey);
+  };
   return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
-         node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments) ||
+         node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments,
+                                                    may_read) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/search/index_readiness.h"
-#include "server/engine/search/index_rights.h"
 #include "server/engine/search/pattern_job.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/indexes_key.h"
@@ -196,7 +195,7 @@ bool IndexUpkeep::must_wait_for_receipt(const Session& session, const Command& c
 }
 
 bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& command,
-                                         resp::Arguments arguments) {
+                                         resp::Arguments arguments, MayRead may_read) {
   if (!(command.flags & command_flag::kReadsIndex) ||
       !PatternJob::may_be_needed(command, arguments))
     return false;
@@ -204,8 +203,7 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
   std::shared_ptr<PatternJob>& job = session.reads.patterns;
   // Without the check of rights, the time until the refusal would tell of the index's words.
   if (named == nullptr || named->ready_fields == 0 ||
-      session.database != storage::kIndexedDatabase ||
-      denied_prefix(session, command, arguments[1], named->definition, kReadsKey).has_value()) {
+      session.database != storage::kIndexedDatabase || !may_read(*named)) {
     job = nullptr;
     return false;
   }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "resp/parser.h"
 #include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
@@ -18,6 +19,8 @@ namespace kvorum::server {
 
 class IndexUpkeep {
  public:
+  using MayRead = absl::FunctionRef<bool(const search::NamedIndex&)>;
+
   explicit IndexUpkeep(TaskContext& task) : task_(task) {}
 
   void options_changed();
@@ -67,7 +70,7 @@ class IndexUpkeep {
   // True while the session's PatternJob is at work. It begins one if there is none for the index
   // that the command names now.
   [[nodiscard]] bool must_wait_for_patterns(Session& session, const Command& command,
-                                            resp::Arguments arguments);
+                                            resp::Arguments arguments, MayRead may_read);
   // For /ready, once the node has caught up with the log: true until the indexes that were there at
   // its start, or came with a snapshot, are built. A later one takes no node out of service.
   [[nodiscard]] bool delays_readiness();

@@ -1,4 +1,4 @@
-#include "server/engine/search/index_rights.h"
+#include "server/engine/dispatch/index_rights.h"
 
 #include <algorithm>
 #include <vector>
