@@ -55,4 +55,7 @@ class DocumentSet {
   size_t size_ = 0;
 };
 
+// The numbers of terms are as dense as those of documents.
+using TermSet = DocumentSet;
+
 }  // namespace kvorum::search

@@ -47,7 +47,9 @@ bool Expansions::proceed() {
       const bool is_scanned =
           expansion.scan->proceed(*column, /*may_pause=*/true, budget_, [&](TermNumber term) {
             expansion.terms.push_back(term);
-            if (++scanned_matches_ > kMaxExpansions) budget_.fail(too_many_expansions());
+            budget_.may_allocate(2 * sizeof(term));
+            scanned_matches_ += own.matched.add(term) ? 1 : 0;
+            if (scanned_matches_ > kMaxExpansions) budget_.fail(too_many_expansions());
           });
       if (!is_scanned) return false;
     }
@@ -66,7 +68,7 @@ bool Expansions::proceed() {
 }
 
 bool Expansions::add_terms(const TermColumn& column, const TermPattern& pattern,
-                           QueryBudget& of_search, DocumentSet& terms) {
+                           QueryBudget& of_search, TermSet& terms) {
   const auto own = columns_.find(&column);
   if (own == columns_.end() || !own->second.patterns.contains(pattern)) return false;
   Expansion& expansion = own->second.patterns.at(pattern);

@@ -29,7 +29,7 @@ class Expansions final : public IndexReader {
   // Adds the pattern's terms of this moment, on the search's budget. False: it does not know the
   // pattern. REQUIRES: proceed() has returned true.
   bool add_terms(const TermColumn& column, const TermPattern& pattern, QueryBudget& of_search,
-                 DocumentSet& terms);
+                 TermSet& terms);
 
  private:
   struct Expansion {
@@ -40,7 +40,8 @@ class Expansions final : public IndexReader {
   struct OfColumn {
     std::map<TermPattern, Expansion> patterns;
     std::vector<TermNumber> additions;  // in their order
-    DocumentSet added;                  // the same
+    TermSet added;                      // the additions as a set
+    TermSet matched;                    // by any of the scans
   };
 
   void term_added(const TermColumn& column, TermNumber term) override;

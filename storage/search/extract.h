@@ -17,6 +17,7 @@
 // Extracts are only in memory. Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -26,6 +27,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/wide_vectors.h"
 #include "storage/search/definition.h"
 #include "storage/values/row.h"
 
@@ -94,16 +96,16 @@ struct Occurrences {
   void operator+=(const Occurrences& more) {
     frequency += more.frequency;
     fields |= more.fields;
-    followers |= more.followers;
+    next_words |= more.next_words;
   }
 
   uint64_t frequency = 0;  // each counts as the weight of its field
   TextFields fields = 0;
-  uint8_t followers = 0;  // the follower_bits() of each word that comes right after it
+  uint8_t next_words = 0;  // the OR of word_hint() for all words that come directly after it
 };
-// Three bits of eight. A phrase passes over the documents in which the followers of one of its
-// words lack a bit of the next, without reading their extracts.
-[[nodiscard]] inline uint8_t follower_bits(TermNumber term) {
+// A hash of a word: three bits of eight. If a posting's next_words lack a bit of a phrase's next
+// word, the document cannot match, and its extract is not read.
+[[nodiscard]] inline uint8_t word_hint(TermNumber term) {
   static constexpr auto kAll = [] {
     std::array<uint8_t, 56> all = {};
     for (unsigned bits = 0, count = 0; count < all.size(); ++bits) {
@@ -138,7 +140,7 @@ struct TermCell {
       visit(static_cast<uint32_t>(entry));
     }
   }
-  // Calls visit(TermNumber, const Occurrences&) for each single occurrence, without followers.
+  // Calls visit(TermNumber, const Occurrences&) for each single occurrence, without next_words.
   template <class Visit>
   void for_each_term(Visit visit) const {
     Occurrences once = {1, 1};
@@ -148,6 +150,26 @@ struct TermCell {
       } else {
         once = occurrence_after(entry);
       }
+    });
+  }
+  // False: after no `first` comes a `second`, or a mark of one of so many fields. It compares only
+  // the first bytes of entries, in a loop that the compiler vectorises.
+  [[nodiscard]] bool may_have_pair(TermNumber first, TermNumber second, size_t fields) const {
+    const auto first_byte_of = [](TermNumber term) {
+      return static_cast<uint8_t>(term < 0x80 ? term : term | 0x80);
+    };
+    const uint8_t of_first = first_byte_of(first), of_second = first_byte_of(second);
+    const auto bits = static_cast<uint8_t>(std::min<size_t>(fields, 0x80));
+    const size_t distance = storage::varint_size(first);
+    return base::with_wide_vectors([=, all = bytes] {
+      uint8_t found = 0;
+      for (size_t at = distance; at < all.size(); ++at) {
+        const auto here = static_cast<uint8_t>(all[at - distance]),
+                   next = static_cast<uint8_t>(all[at]);
+        const uint8_t may_be_mark = static_cast<uint8_t>(next - 0x80) < bits ? 1 : 0;
+        found |= (here == of_first ? 1 : 0) & ((next == of_second ? 1 : 0) | may_be_mark);
+      }
+      return found != 0;
     });
   }
   [[nodiscard]] Occurrences occurrences_of(TermNumber term) const {

@@ -56,7 +56,7 @@ class ExtractMaker {
   void add_tags(const Field& field, TermColumn& column);
   // Returns the key's length.
   uint32_t add_words(const Definition& definition, const IndexedValue& stored, TermColumn& column);
-  // Those of waiting_words_.
+  // Looks up waiting_words_, and appends their numbers to cell_.
   void add_waiting_words(TermColumn& column);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, TermColumn& column, std::string& cell);

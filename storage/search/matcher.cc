@@ -44,7 +44,7 @@ class Intersection final : public CompositeMatcher {
     std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
     // As in Redis, where the rarest word is next to the second rarest.
     if (!query.nearness.in_order) std::ranges::stable_sort(word_parts_, {}, &Matcher::estimate);
-    if (query.nearness.in_order && query.nearness.slop == 0) tell_words_their_followers();
+    if (query.nearness.in_order && query.nearness.slop == 0) require_adjacent_words();
     marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
     has_only_cheap_parts_ = std::ranges::all_of(query.children, [](const Query& child) {
       return child.children.empty() && child.kind != Query::Kind::kVector;
@@ -72,7 +72,7 @@ class Intersection final : public CompositeMatcher {
  private:
   using Ranked = std::pair<uint64_t, Matcher*>;
 
-  void tell_words_their_followers() {
+  void require_adjacent_words() {
     for (size_t i = 1; i < children_.size(); ++i) {
       if (children_[i - 1]->has_position() && children_[i]->has_position())
         children_[i - 1]->expect_next(*children_[i]);
@@ -80,7 +80,7 @@ class Intersection final : public CompositeMatcher {
   }
 
   void filter_by_parts(DocumentPage& documents) {
-    // Few candidates mean that the marker has marked just its own matches, and would drop none.
+    // With few candidates the marker has marked just its own matches, and would drop the fewest.
     const bool marker_comes_last =
         documents.size() * context_.index.size() <= 2 * marker_->estimate() * DocumentPage::kSize;
     for (const auto& [estimate, part] : rarest_first_) {

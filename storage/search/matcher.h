@@ -34,7 +34,7 @@ struct QueryContext {
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
   const Scorer scorer;
-  Expansions* ahead = nullptr;  // only while the matchers are made
+  Expansions* expansions = nullptr;  // null once the matchers are made
   ScoreBuffers buffers = {};
   size_t expanded_terms = 0;
 };
@@ -61,8 +61,8 @@ class Matcher {
   // Lets keep_matches() drop documents in which no word of `next` follows one of its own.
   // REQUIRES: has_position(), of both.
   virtual void expect_next(const Matcher& /*next*/) {}
-  // The values of Occurrences::followers that may include one of its words.
-  [[nodiscard]] virtual std::bitset<256> followers_with_it() const { return {}; }
+  // The values of Occurrences::next_words that may include one of its words.
+  [[nodiscard]] virtual std::bitset<256> hints_that_allow_it() const { return {}; }
   // Of an intersection or union: its parts that look for words. Scores depend on this order.
   [[nodiscard]] virtual std::span<const Matcher* const> word_parts() const { return {}; }
 };

@@ -51,7 +51,7 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
 }
 
 void prefetch_words(TermCell words) {
-  constexpr size_t kMostBytes = 512;
+  constexpr size_t kMostBytes = 1024;
   prefetch_bytes(words.bytes.data(), std::min(words.bytes.size(), kMostBytes));
 }
 
@@ -62,9 +62,14 @@ WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext
       empty_term_(context.index.words().find({}).value_or(kFirstValueMark)),
       positions_(parts.size()) {
   std::vector<WordInFields> words;
+  bool follows_one_word = false;
   for (uint32_t part = 0; part < parts.size(); ++part, words.clear()) {
     parts[part]->list_words(words);
     if (!context.budget.may_allocate(2 * words.size() * sizeof(Wanted))) return;
+    const bool is_one_word = words.size() == 1 && parts[part]->has_position();
+    if (is_one_word && follows_one_word && !pair_.has_value())
+      pair_.emplace(wanted_.back().word.term, words.front().term);
+    follows_one_word = is_one_word;
     for (const WordInFields& word : words) wanted_.push_back({word, part});
   }
   std::ranges::sort(wanted_, {}, [](const Wanted& each) { return each.word.term; });
@@ -112,11 +117,16 @@ void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
   absl::InlinedVector<TermCell, 32> cells;
   documents.for_each(
       [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
+  const bool needs_pair = nearness.in_order && nearness.slop == 0 && pair_.has_value();
+  const size_t fields = context_.index.definition().fields.size();
   size_t next = 0, prefetched = 0;
   documents.keep_if([&](DocumentNumber) {
     for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
       prefetch_words(cells[prefetched]);
-    return context_.budget.spend() && is_near(find_in(cells[next++]), nearness, context_.budget);
+    const TermCell words = cells[next++];
+    return context_.budget.spend(kStepsPerLookup + words.bytes.size() / 64) &&
+           (!needs_pair || words.may_have_pair(pair_->first, pair_->second, fields)) &&
+           is_near(find_in(words), nearness, context_.budget);
   });
 }
 

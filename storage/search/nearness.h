@@ -4,7 +4,9 @@
 
 #include <bitset>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -44,6 +46,9 @@ class WordPositions {
   std::bitset<1024> may_be_wanted_;               // by the last bits of a term's number
   TermNumber empty_term_;                         // of INDEXEMPTY. It takes no position.
   std::vector<std::vector<Position>> positions_;  // of each part
+  // Two neighbours among the parts that have one word each. In a long text, looking for them is
+  // much quicker than find_in().
+  std::optional<std::pair<TermNumber, TermNumber>> pair_;
 };
 
 }  // namespace kvorum::search

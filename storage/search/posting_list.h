@@ -17,15 +17,15 @@ namespace kvorum::search {
 struct [[gnu::packed]] Posting {
   static Posting of(DocumentNumber document, const Occurrences& occurrences) {
     if (occurrences.frequency > UINT8_MAX || occurrences.fields > UINT8_MAX)
-      return {document, 0, 0, occurrences.followers};
+      return {document, 0, 0, occurrences.next_words};
     return {document, static_cast<uint8_t>(occurrences.frequency),
-            static_cast<uint8_t>(occurrences.fields), occurrences.followers};
+            static_cast<uint8_t>(occurrences.fields), occurrences.next_words};
   }
   // If not, frequency and fields must be counted in the document's extract.
   [[nodiscard]] bool has_occurrences() const { return frequency != 0; }
 
   DocumentNumber document;
-  uint8_t frequency, fields, followers;
+  uint8_t frequency, fields, next_words;
 };
 
 class PostingList {

@@ -28,7 +28,7 @@ Order order_of(const Selection& selection, const QueryRequest& request) {
 }  // namespace
 
 Search::Search(const QueryRequest& request, const Selection& selection, Index& index,
-               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* ahead)
+               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions)
     : IndexReader(budget),
       request_(request),
       selection_(selection),
@@ -38,13 +38,13 @@ Search::Search(const QueryRequest& request, const Selection& selection, Index& i
       context_{
           index,
           request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
-          budget, Scorer(request.scoring, index), ahead},
+          budget, Scorer(request.scoring, index), expansions},
       matcher_(make_matcher(request.query, context_)),
       contenders_(order_, selection.sort_field, context_),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
                budget),
       ranking_(order_, selection.offset + selection.count, values_, budget) {
-  context_.ahead = nullptr;
+  context_.expansions = nullptr;
   start_reading(index.readers());
   if (selection_.alike_in.has_value() && request.nearest == nullptr)
     alike_.emplace(*selection_.alike_in, index.documents(), values_, budget);

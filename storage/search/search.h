@@ -39,10 +39,10 @@ struct Selection {
 class Search final : public MatchStream, IndexReader {
  public:
   // The request and the budget outlive it. If the index goes first, the budget gets an error.
-  // `ahead`: what is known of the query's patterns. They are expanded at once otherwise.
+  // Patterns that `expansions` lacks are expanded at once.
   // REQUIRES: the index is ready, and up to date with the keyspace.
   Search(const QueryRequest& request, const Selection& selection, Index& index,
-         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* ahead = nullptr);
+         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions = nullptr);
 
   // For a key that the index shows with another value than the keyspace has.
   void use_value(const storage::Entry& entry);

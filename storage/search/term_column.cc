@@ -67,7 +67,7 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
       tallies[term.tally_at - 1].*side += once;
       loop.step();
       if (term.text.size() == 0) return;  // the term of INDEXEMPTY takes no position
-      if (previous != SIZE_MAX) (tallies[previous].*side).followers |= follower_bits(number);
+      if (previous != SIZE_MAX) (tallies[previous].*side).next_words |= word_hint(number);
       previous = term.tally_at - 1;
     });
   };

@@ -28,7 +28,7 @@ class TermListing final : IndexReader {
 
   const TermColumn& column_;
   std::string next_;  // the terms before it have been visited
-  DocumentSet added_;
+  TermSet added_;
   absl::btree_set<std::string> gone_;  // that are still to be visited
 };
 

@@ -37,8 +37,8 @@ class TermMatcher final : public Matcher {
     }
   }
   bool has_position() const override;
-  void expect_next(const Matcher& next) override { followers_ = next.followers_with_it(); }
-  std::bitset<256> followers_with_it() const override;
+  void expect_next(const Matcher& next) override { allowed_hints_ = next.hints_that_allow_it(); }
+  std::bitset<256> hints_that_allow_it() const override;
 
  private:
   struct Term {
@@ -79,7 +79,8 @@ class TermMatcher final : public Matcher {
   const TermColumn& column_;
   std::vector<Group> groups_;
   uint64_t postings_ = 0;
-  std::bitset<256> followers_ = std::bitset<256>().set();  // those of a match
+  std::bitset<256> allowed_hints_ =
+      std::bitset<256>().set();  // the next_words that a match may have
   // Where mark() goes on.
   size_t marked_groups_ = 0, marked_terms_ = 0;
   DocumentNumber next_to_mark_ = 0;
@@ -120,13 +121,14 @@ void TermMatcher::add_exact(std::string_view text) {
 // The terms pass through a set, as sorting very many would keep other clients waiting.
 void TermMatcher::add_expanded_terms() {
   QueryBudget& budget = context_.budget;
-  DocumentSet terms;
+  TermSet terms;
   const auto check_count = [&] {
     if (context_.expanded_terms + terms.size() > kMaxExpansions) budget.fail(too_many_expansions());
   };
   for (const TermPattern& pattern : query_.terms) {
     if (!pattern.is_expanded()) continue;
-    if (context_.ahead != nullptr && context_.ahead->add_terms(column_, pattern, budget, terms))
+    if (context_.expansions != nullptr &&
+        context_.expansions->add_terms(column_, pattern, budget, terms))
       continue;
     PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, [&](TermNumber number) {
       terms.add(number);
@@ -166,11 +168,11 @@ bool TermMatcher::has_position() const {
   return is_of_words() && std::ranges::none_of(groups_, has_empty);
 }
 
-std::bitset<256> TermMatcher::followers_with_it() const {
+std::bitset<256> TermMatcher::hints_that_allow_it() const {
   std::bitset<256> values;
   for (const Group& group : groups_) {
     for (const Term& term : group.terms) {
-      const unsigned bits = follower_bits(term.number);
+      const unsigned bits = word_hint(term.number);
       if (values[bits]) continue;
       for (unsigned value = bits; value < values.size(); value = (value + 1) | bits)
         values.set(value);
@@ -285,12 +287,12 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
                               const Finding& finding) {
   const bool are_words = is_of_words(), has_one_term = group.terms.size() == 1;
   const auto first_fields = static_cast<uint8_t>(group.fields);
-  // A score counts all of a document's terms, whatever follows them.
-  const bool any_follower = finding.scores != nullptr || followers_.all();
+  // A score includes all forms of the word, also those that the next word does not follow.
+  const bool ignores_hints = finding.scores != nullptr || allowed_hints_.all();
   // No branch depends on the posting, as it is a toss-up whether its document is a candidate.
   const auto is_wanted = [&](const Posting& posting) {
-    const bool is_followed = any_follower || followers_.test(posting.followers);
-    return (int{finding.candidates.has(posting.document)} & int{is_followed}) != 0;
+    const bool hint_fits = ignores_hints || allowed_hints_.test(posting.next_words);
+    return (int{finding.candidates.has(posting.document)} & int{hint_fits}) != 0;
   };
   if (finding.scores == nullptr && (!are_words || group.fields == kAllTextFields)) {
     for (const Posting& posting : postings) finding.found.add(posting.document, is_wanted(posting));

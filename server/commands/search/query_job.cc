@@ -57,8 +57,8 @@ void QueryJob::row_written(size_t elements) {
 
 void QueryJob::reply_bare_rows(CommandContext& context) {
   OutputQueue& output = context.session.output;
-  if (context.reply.has_room(full_bytes_ + rows_.size())) {
-    const bool shares = context.session.may_share_reply();
+  const bool shares = context.session.may_share_reply();
+  if (context.reply.has_room((shares ? 0 : full_bytes_) + rows_.size())) {
     if (!shares && full_bytes_ != 0)
       base::reserve_long(output.buffer(), full_bytes_ + rows_.size());
     for (std::string& piece : full_pieces_) {

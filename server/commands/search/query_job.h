@@ -22,7 +22,7 @@ class QueryJob : public SlicedQuery {
   static void run(CommandContext& context, const std::shared_ptr<QueryJob>& job);
 
  protected:
-  // What is known of the command's patterns; null if nothing. If that job has failed, so does this.
+  // The result of the session's PatternJob; null if there is none. Takes over its time and error.
   [[nodiscard]] search::Expansions* take_over_patterns(const Session& session);
 
   // Writes the whole reply. REQUIRES: it is complete.

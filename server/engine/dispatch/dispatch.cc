@@ -409,7 +409,7 @@ void Dispatch::call(CommandContext& context) {
   if (tracking_.anyone()) tracking_.command_ran(context);
   const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
-  account_for_call(context, duration_us + session.reads.waiting_work_us,
+  account_for_call(context, duration_us + session.reads.pattern_work_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
   // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
   if ((begin_us >> 10) != ((begin_us + duration_us) >> 10)) base::keep_alive();

@@ -208,7 +208,7 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
     return false;
   }
   if (job != nullptr && job->expansions().reads(named->index->readers())) {
-    session.reads.waiting_work_us = job->worked_us();
+    session.reads.pattern_work_us = job->worked_us();
     return !job->is_done();
   }
   job = PatternJob::create(task_, *named, command, arguments, !long_searches_.holds_memory());

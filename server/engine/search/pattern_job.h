@@ -1,5 +1,5 @@
 // Expands the patterns of a search or an aggregate (expansions.h) while the command waits to run.
-// So the command's moment, gate and rights are those of the time when this is done. Belongs to the
+// The search sees the data, and gets its gate, only when this job is done. Belongs to the
 // loop.
 #pragma once
 

@@ -92,7 +92,8 @@ class VectorColumn {
   // The capacity that it has, or will get for the vectors that are there.
   [[nodiscard]] size_t promised_capacity(const GraphState& linked) const;
   [[nodiscard]] size_t graph_bytes(size_t capacity) const;
-  // Those that the running job allows.
+  // Points the store and the graphs at the blocks in moves_. The running job's documents wait for
+  // its end, and all wait while a graph grows.
   void make_moves();
   void forget_move(DocumentNumber document);
 

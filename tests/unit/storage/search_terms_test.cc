@@ -8,8 +8,10 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "storage/disk/sized_bytes.h"
 #include "storage/search/posting_list.h"
 #include "storage/search/term_column.h"
 #include "storage/search/term_patterns.h"
@@ -78,6 +80,30 @@ TEST(TermTableTest, EveryTermIsFoundWhileTheTableGrowsAndNumbersAreUsedAgain) {
   EXPECT_LE(table.end(), 5000u);
   for (const auto& [text, number] : model) table.remove(number);
   EXPECT_EQ(table.memory_bytes(), 0u);
+}
+
+TEST(TermCellTest, TheQuickSearchForAPairMissesNoneAndRulesOutMost) {
+  simulation::Random random(4);
+  constexpr TermNumber kTerms[] = {0, 5, 127, 128, 133, 255, 16'383, 16'384, 3'000'005};
+  int absent = 0, ruled_out = 0;
+  for (int i = 0; i < 3000; ++i) {
+    const TermNumber first = random.pick(kTerms), second = random.pick(kTerms);
+    std::string bytes;
+    bool has_pair = false;
+    for (uint32_t previous = kFirstValueMark; !random.one_in(20);) {
+      const bool is_mark = random.one_in(8);
+      const TextFields field = TextFields(1) << static_cast<int>(random.below(3));
+      const uint32_t entry =
+          is_mark ? value_mark({1 + random.below(9), field}) : random.pick(kTerms);
+      storage::append_varint(entry, bytes);
+      has_pair |= std::exchange(previous, entry) == first && (is_mark || entry == second);
+    }
+    const bool may_have = TermCell{bytes}.may_have_pair(first, second, 3);
+    ASSERT_TRUE(may_have || !has_pair);
+    absent += has_pair ? 0 : 1;
+    ruled_out += may_have ? 0 : 1;
+  }
+  EXPECT_GT(ruled_out, absent / 2);
 }
 
 size_t distance_by_letters(std::string_view a, std::string_view b) {
