@@ -17,7 +17,6 @@
 // Extracts are only in memory. Pure.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -27,7 +26,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/wide_vectors.h"
 #include "storage/search/definition.h"
 #include "storage/values/row.h"
 
@@ -135,8 +133,15 @@ struct TermCell {
   template <class Visit>
   void for_each_entry(Visit visit) const {
     for (const char* at = bytes.data(); at != bytes.data() + bytes.size();) {
-      uint64_t entry = 0;
-      at = storage::row_format::load_varint(at, entry);
+      // No branch tells one byte from two, as it would be mispredicted half of the time.
+      const unsigned low = static_cast<uint8_t>(*at), more = low >> 7;
+      const unsigned high = static_cast<uint8_t>(at[more]) * more;
+      uint64_t entry = (low & 0x7f) | high << 7;
+      if (high < 0x80) [[likely]] {
+        at += 1 + more;
+      } else {
+        at = storage::row_format::load_varint(at, entry);
+      }
       visit(static_cast<uint32_t>(entry));
     }
   }
@@ -152,26 +157,9 @@ struct TermCell {
       }
     });
   }
-  // False: after no `first` comes a `second`, or a mark of one of so many fields. It compares only
-  // the first bytes of entries, in a loop that the compiler vectorises.
-  [[nodiscard]] bool may_have_pair(TermNumber first, TermNumber second, size_t fields) const {
-    const auto first_byte_of = [](TermNumber term) {
-      return static_cast<uint8_t>(term < 0x80 ? term : term | 0x80);
-    };
-    const uint8_t of_first = first_byte_of(first), of_second = first_byte_of(second);
-    const auto bits = static_cast<uint8_t>(std::min<size_t>(fields, 0x80));
-    const size_t distance = storage::varint_size(first);
-    return base::with_wide_vectors([=, all = bytes] {
-      uint8_t found = 0;
-      for (size_t at = distance; at < all.size(); ++at) {
-        const auto here = static_cast<uint8_t>(all[at - distance]),
-                   next = static_cast<uint8_t>(all[at]);
-        const uint8_t may_be_mark = static_cast<uint8_t>(next - 0x80) < bits ? 1 : 0;
-        found |= (here == of_first ? 1 : 0) & ((next == of_second ? 1 : 0) | may_be_mark);
-      }
-      return found != 0;
-    });
-  }
+  // False: after no `first` comes a `second` or a mark. It is much quicker than reading the
+  // entries. REQUIRES: the cell begins with a mark.
+  [[nodiscard]] bool may_have_pair(TermNumber first, TermNumber second) const;
   [[nodiscard]] Occurrences occurrences_of(TermNumber term) const {
     Occurrences all;
     for_each_term([&](TermNumber each, const Occurrences& once) {

@@ -118,14 +118,13 @@ void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
   documents.for_each(
       [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
   const bool needs_pair = nearness.in_order && nearness.slop == 0 && pair_.has_value();
-  const size_t fields = context_.index.definition().fields.size();
   size_t next = 0, prefetched = 0;
   documents.keep_if([&](DocumentNumber) {
     for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
       prefetch_words(cells[prefetched]);
     const TermCell words = cells[next++];
     return context_.budget.spend(kStepsPerLookup + words.bytes.size() / 64) &&
-           (!needs_pair || words.may_have_pair(pair_->first, pair_->second, fields)) &&
+           (!needs_pair || words.may_have_pair(pair_->first, pair_->second)) &&
            is_near(find_in(words), nearness, context_.budget);
   });
 }

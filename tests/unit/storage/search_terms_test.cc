@@ -91,14 +91,14 @@ TEST(TermCellTest, TheQuickSearchForAPairMissesNoneAndRulesOutMost) {
     std::string bytes;
     bool has_pair = false;
     for (uint32_t previous = kFirstValueMark; !random.one_in(20);) {
-      const bool is_mark = random.one_in(8);
+      const bool is_mark = bytes.empty() || random.one_in(8);
       const TextFields field = TextFields(1) << static_cast<int>(random.below(3));
       const uint32_t entry =
           is_mark ? value_mark({1 + random.below(9), field}) : random.pick(kTerms);
       storage::append_varint(entry, bytes);
       has_pair |= std::exchange(previous, entry) == first && (is_mark || entry == second);
     }
-    const bool may_have = TermCell{bytes}.may_have_pair(first, second, 3);
+    const bool may_have = TermCell{bytes}.may_have_pair(first, second);
     ASSERT_TRUE(may_have || !has_pair);
     absent += has_pair ? 0 : 1;
     ruled_out += may_have ? 0 : 1;
