@@ -78,17 +78,19 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
   count(to, &Tally::after);
   count(from, &Tally::before);
   uint64_t highest_frequency = 0;
-  const auto unchanged = std::ranges::remove_if(tallies, [&](const Tally& each) {
+  size_t changed = 0;
+  for (const Tally& each : tallies) {
+    loop.step();
     each.term->tally_at = 0;
     highest_frequency = std::max(highest_frequency, each.after.frequency);
-    return each.before == each.after;
-  });
-  tallies.erase(unchanged.begin(), unchanged.end());
-  // The postings of a later term are on their way while those of this one change.
+    if (each.before != each.after) tallies[changed++] = each;
+  }
+  // While the postings of one term change, those of the next few are prefetched.
   constexpr size_t kAhead = 4;
-  for (size_t i = 0; i < tallies.size() + 2 * kAhead; ++i, loop.step()) {
-    if (i < tallies.size()) tallies[i].term->postings.prefetch_blocks();
-    if (i - kAhead < tallies.size()) tallies[i - kAhead].term->postings.prefetch_postings(document);
+  for (size_t i = 0; i < changed + 2 * kAhead; ++i, loop.step()) {
+    if (i < changed) tallies[i].term->postings.prefetch_blocks();
+    if (i >= kAhead && i - kAhead < changed)
+      tallies[i - kAhead].term->postings.prefetch_postings(document);
     if (i < 2 * kAhead) continue;
     const auto& [before, after, term, number] = tallies[i - 2 * kAhead];
     if (after.frequency != 0) {

@@ -236,8 +236,8 @@ void VectorGraph::abandon() {
 }
 
 size_t VectorGraph::node_bytes(const VectorField& field, size_t capacity) {
-  // In hnswlib a node has a lock, its label, its level and its upper links. Its column has its
-  // number.
+  // In hnswlib a node has a lock, its label, its level and its upper links. The VectorColumn
+  // keeps its number in first_nodes.
   constexpr size_t kNodeBytes = sizeof(std::mutex) + 32 + sizeof(NodeNumber);
   const size_t links_bytes = (2 * field.links + 1) * sizeof(NodeNumber);
   return capacity * (links_bytes + sizeof(Node) + kNodeBytes);
