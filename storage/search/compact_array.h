@@ -12,19 +12,10 @@
 #include <span>
 #include <type_traits>
 
-#include "base/prefetch.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/relocation.h"
 
 namespace kvorum::search {
-
-// All of their cache lines.
-inline void prefetch_bytes(const void* address, size_t bytes) {
-  constexpr size_t kLineBytes = 64;
-  const char* const first = static_cast<const char*>(address);
-  for (size_t at = 0; at < bytes; at += kLineBytes) base::prefetch(first + at);
-  if (bytes != 0) base::prefetch(first + bytes - 1);
-}
 
 // Each function that changes it also keeps `total_bytes` up to date, a sum over many arrays.
 template <class T>

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/prefetch.h"
+
 namespace kvorum::search {
 namespace {
 
@@ -52,7 +54,7 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
 
 void prefetch_words(TermCell words) {
   constexpr size_t kMostBytes = 1024;
-  prefetch_bytes(words.bytes.data(), std::min(words.bytes.size(), kMostBytes));
+  base::prefetch_bytes(words.bytes.data(), std::min(words.bytes.size(), kMostBytes));
 }
 
 }  // namespace

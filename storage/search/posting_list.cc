@@ -58,7 +58,7 @@ void PostingList::erase(DocumentNumber document, size_t& total_bytes) {
 void PostingList::prefetch_blocks() const {
   constexpr size_t kMostBlocks = 16;
   const std::span<const Block> last = blocks_.items().last(std::min(block_count(), kMostBlocks));
-  prefetch_bytes(last.data(), last.size_bytes());
+  base::prefetch_bytes(last.data(), last.size_bytes());
 }
 
 void PostingList::prefetch_postings(DocumentNumber document) const {

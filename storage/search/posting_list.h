@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <span>
 
+#include "base/prefetch.h"
 #include "storage/search/compact_array.h"
 #include "storage/search/extract.h"
 
@@ -30,7 +31,7 @@ struct [[gnu::packed]] Posting {
 
 class PostingList {
   struct Block : CompactArray<Posting> {
-    void prefetch() const { prefetch_bytes(items().data(), items().size_bytes()); }
+    void prefetch() const { base::prefetch_bytes(items().data(), items().size_bytes()); }
 
     DocumentNumber last = 0;  // it is never empty
   };
@@ -84,7 +85,8 @@ class PostingList {
   // REQUIRES: the document has a posting.
   void erase(DocumentNumber document, size_t& total_bytes);
 
-  // Two steps before a change. The second reads what the first has asked for.
+  // Call these in this order, some time before put() or erase(): the second reads the list of
+  // blocks, which the first asks for.
   void prefetch_blocks() const;
   void prefetch_postings(DocumentNumber document) const;
 

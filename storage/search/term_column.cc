@@ -6,6 +6,7 @@
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "base/long_work.h"
+#include "base/prefetch.h"
 #include "base/text.h"
 
 namespace kvorum::search {
@@ -72,7 +73,7 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
     });
   };
   from.for_each_term([&](TermNumber number, const Occurrences&) {
-    prefetch_bytes(&terms_[number], sizeof(TermTable::Term));
+    base::prefetch_bytes(&terms_[number], sizeof(TermTable::Term));
     loop.step();
   });
   count(to, &Tally::after);

@@ -1,5 +1,6 @@
 #include "storage/search/term_listing.h"
 
+#include <iterator>
 #include <optional>
 #include <string_view>
 
@@ -35,7 +36,16 @@ bool TermListing::proceed(VisitText visit) {
     if (goes_on && budget_.spend() && !added_.has(number)) visit(term);
     return goes_on;
   });
-  return goes_on && visit_gone_before(std::nullopt);
+  if (!goes_on || !visit_gone_before(std::nullopt)) return false;
+  stop_reading();
+  return true;
+}
+
+bool TermListing::release() {
+  constexpr size_t kTerms = 512;
+  stop_reading();
+  for (size_t i = 0; i < kTerms && !gone_.empty(); ++i) gone_.erase(std::prev(gone_.end()));
+  return !gone_.empty();
 }
 
 }  // namespace kvorum::search

@@ -21,6 +21,8 @@ class TermListing final : IndexReader {
 
   // Visits the next terms, and leaves it to `visit` to spend the budget. False: it has paused.
   bool proceed(VisitText visit);
+  // Frees a little. True: there is more. Nothing else may be done with it afterwards.
+  bool release();
 
  private:
   void term_added(const TermColumn& column, TermNumber term) override;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::search {
@@ -46,7 +47,7 @@ void TermTable::prefetch(std::span<const std::string_view> texts) const {
   // Each round takes one step along the chains that have not reached their term.
   while (count != 0) {
     for (const Lookup& each : std::span(lookups).first(count)) {
-      if (*each.link != kNone) prefetch_bytes(&terms_[*each.link], sizeof(Term));
+      if (*each.link != kNone) base::prefetch_bytes(&terms_[*each.link], sizeof(Term));
     }
     for (const Lookup each : std::span(lookups).first(std::exchange(count, 0))) {
       if (*each.link == kNone) continue;

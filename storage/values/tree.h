@@ -26,10 +26,10 @@ struct Relocation;
 class Tree : public Elements {
  public:
   static constexpr size_t kLeafBytes = 1008;  // with its header a size class of the allocator
-  // Holds a leaf as a copy of its tree would, so its bytes neither change nor move.
   struct DropLeaf {
     void operator()(TreeNode* leaf) const { drop(leaf); }
   };
+  // Holds a leaf as a copy of its tree would, so its bytes neither change nor move.
   using SharedLeaf = std::unique_ptr<TreeNode, DropLeaf>;
   // Null if the place is in no tree.
   [[nodiscard]] static SharedLeaf share_leaf(const Place& place);

@@ -4,6 +4,8 @@
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
+#include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/search/term_listing.h"
 
 namespace kvorum::server {
@@ -14,7 +16,7 @@ class TagValuesJob final : public QueryJob {
   TagValuesJob(Node& node, search::Index& index, const search::Field& field)
       : QueryJob(node, /*timeout_ms=*/0), listing_(index, index.tags(field), budget_) {}
 
-  bool release() override { return false; }
+  bool release() override { return listing_.release(); }
 
  private:
   bool proceed() override {
@@ -41,7 +43,8 @@ void ft_tagvals_command(CommandContext& context) {
   if (field == nullptr) return context.reply.error("No such field");
   if (field->type != search::FieldType::kTag) return context.reply.error("Not a tag field");
   if (!leave_out_expired(context, *named)) return;
-  QueryJob::run(context, std::make_shared<TagValuesJob>(context.node, *named->index, *field));
+  QueryJob::run(context, context.node.index_upkeep().long_searches().share(
+                             std::make_unique<TagValuesJob>(context.node, *named->index, *field)));
 }
 
 }  // namespace kvorum::server

@@ -42,6 +42,7 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/search/pattern_job.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
 
@@ -409,7 +410,8 @@ void Dispatch::call(CommandContext& context) {
   if (tracking_.anyone()) tracking_.command_ran(context);
   const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
-  account_for_call(context, duration_us + session.reads.pattern_work_us,
+  const PatternJob* const patterns = session.reads.patterns.get();
+  account_for_call(context, duration_us + (patterns == nullptr ? 0 : patterns->worked_us()),
                    std::string_view(session.output.buffer()).substr(reply_begin));
   // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
   if ((begin_us >> 10) != ((begin_us + duration_us) >> 10)) base::keep_alive();

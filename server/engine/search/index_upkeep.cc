@@ -207,10 +207,7 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
     job = nullptr;
     return false;
   }
-  if (job != nullptr && job->expansions().reads(named->index->readers())) {
-    session.reads.pattern_work_us = job->worked_us();
-    return !job->is_done();
-  }
+  if (job != nullptr && job->expansions().reads(named->index->readers())) return !job->is_done();
   job = PatternJob::create(task_, *named, command, arguments, !long_searches_.holds_memory());
   if (job != nullptr) long_searches_.begin(job);
   return job != nullptr && !job->is_done();

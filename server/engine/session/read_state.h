@@ -40,7 +40,6 @@ struct ReadState {
   void command_done() {
     if (wait) wait.reset();
     if (patterns != nullptr) patterns.reset();
-    pattern_work_us = 0;
   }
   void see(storage::Position position) { seen = std::max(seen, position); }
 
@@ -50,7 +49,6 @@ struct ReadState {
   storage::Position seen;
   std::optional<ReadWait> wait;
   std::shared_ptr<PatternJob> patterns;  // of the search that is about to run
-  int64_t pattern_work_us = 0;           // of that job; it counts as the command's time
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
   // At a leader: a majority has answered since the commands up to this one arrived.

@@ -30,10 +30,7 @@ SharedChange change_in(std::string_view bytes) {
 }
 
 void prefetch_history_key(const ChangeHistory::Key* key) {
-  constexpr size_t kCacheLineBytes = 64;
-  for (size_t at = 0; at <= sizeof(*key) + kCacheLineBytes / 2; at += kCacheLineBytes) {
-    base::prefetch(reinterpret_cast<const char*>(key) + at);
-  }
+  base::prefetch_bytes(key, sizeof(*key) + 32);  // with the beginning of its name
 }
 
 }  // namespace
