@@ -55,7 +55,7 @@ constexpr std::array<CommandHelp, 8> kCommands = {{
      "manifest. DIR is new, empty, or the directory that holds FILE. Expired\n"
      "keys are left out; --keep-expired keeps them without an expiry. If\n"
      "FILE has something that kvorum cannot take (time series, arrays, a\n"
-     "library that does not load, an index with synonyms), nothing is\n"
+     "library that does not load, a TEMPORARY index), nothing is\n"
      "imported; --skip-unsupported imports the rest. --dry-run only reads\n"
      "FILE and counts its keys."},
     {"export",

@@ -49,9 +49,6 @@ absl::Status CommandReplay::take_command() {
   std::string unknown;
   const Command* command = node_.find(arguments, unknown);
   const IndexAction action = index_action_of(arguments);
-  if (action == IndexAction::kChangeDictionary) return absl::OkStatus();
-  if (action == IndexAction::kChangeSynonyms)
-    return cannot_take_index(action, arguments[1], "it has synonyms");
   if (command == nullptr) return cannot_take(unknown);
   if (command->group == "transactions") {
     // As in Redis, a MULTI inside a transaction and an EXEC outside of one are passed over.

@@ -23,6 +23,15 @@ void import_index(const storage::RdbIndex& index, ReplayNode& node, ImportReport
                                                     : base::concat("it ", index.unsupported);
   if (!why.empty()) return leave_out_index(IndexAction::kCreate, index.name, why, node, report);
   node.keep();
+  for (const auto& [group, words] : index.synonyms) {
+    std::vector<std::string_view> update = {"FT.SYNUPDATE", index.name, group, "SKIPINITIALSCAN"};
+    update.append_range(words);
+    const std::string error = run_index_command(node, update);
+    if (!error.empty())
+      leave_out_index(IndexAction::kChangeSynonyms, index.name, error, node, report);
+    node.keep();
+    if (!error.empty()) return;
+  }
   for (const std::string& alias : index.aliases) {
     const std::string error = run_index_command(node, {"FT.ALIASADD", alias, index.name});
     if (!error.empty()) leave_out_index(IndexAction::kSetAlias, alias, error, node, report);
@@ -43,11 +52,23 @@ void import_indexes(const storage::RdbIndexes& indexes, ReplayNode& node, Import
   }
   node.select_first_database();
   for (const storage::RdbIndex& index : indexes.all) import_index(index, node, report);
+  if (indexes.has_unreadable_dictionaries)
+    report.failed_indexes["the dictionaries"] = "they are too large, or in an unknown format";
+  for (const auto& [name, words] : indexes.dictionaries) {
+    for_each_dictionary_command(name, words, [&](resp::Arguments command) {
+      const std::string error = run_index_command(node, {command.begin(), command.end()});
+      if (!error.empty())
+        leave_out_index(IndexAction::kChangeDictionary, name, error, node, report);
+      node.keep();
+    });
+  }
 }
 
 std::string index_subject(IndexAction action, std::string_view name) {
   const bool is_alias = action == IndexAction::kSetAlias || action == IndexAction::kDeleteAlias;
-  return base::concat(is_alias ? "the alias \"" : "the index \"", shown_text(name), "\"");
+  const bool is_dictionary = action == IndexAction::kChangeDictionary;
+  const std::string_view kind = is_alias ? "alias" : is_dictionary ? "dictionary" : "index";
+  return base::concat("the ", kind, " \"", shown_text(name), "\"");
 }
 
 void leave_out_index(IndexAction action, std::string_view name, std::string_view why,

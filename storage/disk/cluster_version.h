@@ -59,6 +59,8 @@
 // |    | the options of search and Bloom filters are options of the cluster |
 // |    | the log notes what of a source's search has not come along |
 // |    | a search field may be named like an option |
+// |    | indexes with FOLD, FILTER, LANGUAGE_FIELD or SKIPINITIALSCAN |
+// |    | synonyms, dictionaries and suggestions |
 #pragma once
 
 #include <cstdint>
@@ -88,8 +90,11 @@ inline constexpr uint32_t kCopiedQuorumsVersion = 17;
 inline constexpr uint32_t kRegionInUseVersion = 17;
 // Since when a leader's call reports have notes, and a follower sends RECEIVED.
 inline constexpr uint32_t kCallNotesVersion = 17;
-// Since when a field of a search index may be named like an option of the field before it.
-inline constexpr uint32_t kFieldNamesVersion = 17;
+// Since when a field of a search index may be named like an option, an index may have FOLD, FILTER,
+// LANGUAGE_FIELD or SKIPINITIALSCAN, and there are synonyms and dictionaries.
+inline constexpr uint32_t kSearchOptionsVersion = 17;
+// Since when a key can hold suggestions.
+inline constexpr uint32_t kSuggestionsVersion = 17;
 // Since when the file kvorum-dump has a digest.
 inline constexpr uint32_t kDumpDigestVersion = 17;
 // Since when an archive has `beside-` objects.

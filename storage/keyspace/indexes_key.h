@@ -1,5 +1,5 @@
-// The key of kSystemDatabase that holds the definitions of search indexes. Its name and contents
-// are part of the formats on disk.
+// The keys of kSystemDatabase that hold the definitions of search indexes, and lists of words.
+// Their names and contents are part of the formats on disk.
 #pragma once
 
 #include <string_view>
@@ -11,6 +11,10 @@ namespace kvorum::storage {
 // A hash from each index's name to the further arguments of its FT.CREATE, as the rows of a list.
 // It has the aliases too (storage/search/definition.h).
 inline constexpr std::string_view kIndexesKey = "indexes";
+// Sorted sets (storage/search/word_lists.h).
+inline constexpr std::string_view kSynonymsKey = "synonyms", kDictionariesKey = "dictionaries";
+// A flush of kIndexedDatabase deletes them.
+inline constexpr std::string_view kSearchKeys[] = {kIndexesKey, kSynonymsKey, kDictionariesKey};
 // As in Redis, no other database has indexes.
 inline constexpr int kIndexedDatabase = 0;
 

@@ -1,5 +1,6 @@
 // The list is a count, and for each index: its name, flags, fields, the rule for its keys, stop
-// words and synonyms if the flags say so, its idle time, and its aliases.
+// words and synonyms if the flags say so, its idle time, and its aliases. That of the dictionaries
+// is a count, and for each: its name, a count, and each word with a score.
 #include "storage/rdb/rdb_indexes.h"
 
 #include <bit>
@@ -54,6 +55,17 @@ class IndexListParser {
   std::optional<std::vector<RdbIndex>> parse() {
     std::vector<RdbIndex> all;
     for (uint64_t left = number(); ok_ && left > 0; --left) all.push_back(index());
+    if (!ok_ || !rest_.empty()) return std::nullopt;
+    return all;
+  }
+  std::optional<WordsByName> parse_dictionaries() {
+    WordsByName all;
+    expect(version_ == 1);
+    for (uint64_t left = number(); ok_ && left > 0; --left) {
+      IndexWords& words = all[std::string(text())];
+      for (uint64_t count = number(); ok_ && count > 0; --count, take(rdb_module::kDouble))
+        words.emplace_back(text());
+    }
     if (!ok_ || !rest_.empty()) return std::nullopt;
     return all;
   }
@@ -136,11 +148,10 @@ RdbIndex IndexListParser::index() {
   if (has(kManyFields)) words.emplace_back("MAXTEXTFIELDS");
   words.insert(words.end(), schema.begin(), schema.end());
   if (has(kPhonetic)) found.unsupported = "has a PHONETIC field";
-  if (has(kSynonyms)) found.unsupported = "has synonyms";
   if (has(kTemporary)) found.unsupported = "is TEMPORARY";
   for (uint64_t left = has(kSynonyms) ? number() : 0; ok_ && left > 0; --left) {
-    text();   // a word
-    texts();  // its groups
+    const std::string_view word = text();
+    for (const std::string& group : texts()) found.synonyms[group].emplace_back(word);
   }
   number();  // the idle time
   found.aliases = texts();
@@ -268,38 +279,58 @@ bool take_index_list_part(RdbInput& input, IndexListPart& part) {
   }
 }
 
+// `parts` stays nullopt if there are too many.
+bool take_index_list(RdbInput& input, std::optional<std::vector<IndexListPart>>& parts) {
+  constexpr size_t kMostBytes = size_t{128} << 20;
+  std::vector<IndexListPart> taken;
+  for (size_t bytes = 0; bytes < kMostBytes;) {
+    IndexListPart part;
+    if (!take_index_list_part(input, part)) return false;
+    if (part.kind == rdb_module::kEnd) {
+      parts = std::move(taken);
+      return true;
+    }
+    bytes += sizeof(part) + part.text.size();
+    taken.push_back(std::move(part));
+  }
+  return skip_module_parts(input);
+}
+
 }  // namespace
 
 bool take_module_data(RdbInput& input, RdbIndexes& indexes, uint64_t& other_parts) {
   constexpr uint64_t kVersionBits = 1023, kIndexListId = rdb_module::id_of("ft_index0", 0),
+                     kDictionariesId = rdb_module::id_of("scdtype00", 0),
                      kValkeySearchId = rdb_module::id_of("Vk-Search", 0);
-  constexpr size_t kMostBytes = size_t{64} << 20;
   // After the id: whether it is to be loaded before the keys or after them.
   uint64_t id = 0, ignored = 0;
   if (!input.take_length(id) || !input.take_length(ignored) || !input.take_length(ignored))
     return false;
-  if (const uint64_t type = id & ~kVersionBits; type != kIndexListId) {
+  const uint64_t type = id & ~kVersionBits;
+  if (type != kIndexListId && type != kDictionariesId) {
     if (type == kValkeySearchId) {
-      indexes = {.state = RdbIndexes::State::kOfValkey};
+      indexes.state = RdbIndexes::State::kOfValkey;
     } else {
       ++other_parts;
     }
     return skip_module_parts(input);
   }
-  indexes = {.state = RdbIndexes::State::kUnreadable};
-  std::vector<IndexListPart> parts;
-  for (size_t bytes = 0; bytes < kMostBytes;) {
-    IndexListPart part;
-    if (!take_index_list_part(input, part)) return false;
-    if (part.kind == rdb_module::kEnd) {
-      if (auto all = IndexListParser(parts, id & kVersionBits).parse())
-        indexes = {.state = RdbIndexes::State::kRead, .all = *std::move(all)};
-      return true;
-    }
-    bytes += sizeof(part) + part.text.size();
-    parts.push_back(std::move(part));
+  std::optional<std::vector<IndexListPart>> parts;
+  if (!take_index_list(input, parts)) return false;
+  // Redis up to 7 also calls the module before the keys, where it saves no dictionaries.
+  if (type == kDictionariesId && parts.has_value() && parts->empty()) return true;
+  IndexListParser parser(parts.has_value() ? *parts : std::span<const IndexListPart>(),
+                         id & kVersionBits);
+  if (type == kDictionariesId) {
+    std::optional<WordsByName> all = parser.parse_dictionaries();
+    indexes.has_unreadable_dictionaries = !all.has_value();
+    indexes.dictionaries = std::move(all).value_or(WordsByName());
+  } else {
+    std::optional<std::vector<RdbIndex>> all = parser.parse();
+    indexes.state = all.has_value() ? RdbIndexes::State::kRead : RdbIndexes::State::kUnreadable;
+    indexes.all = std::move(all).value_or(std::vector<RdbIndex>());
   }
-  return skip_module_parts(input);
+  return true;
 }
 
 }  // namespace kvorum::storage

@@ -1,8 +1,9 @@
-// The definitions of search indexes in a dump, as Redis's search module 2.6 to 8.12 saves them.
-// One thread.
+// The definitions of search indexes in a dump, and the dictionaries of FT.SPELLCHECK, as Redis's
+// search module 2.6 to 8.12 saves them. One thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,13 +12,16 @@
 
 namespace kvorum::storage {
 
+using WordsByName = std::map<std::string, std::vector<std::string>>;
+
 struct RdbIndex {
   std::string name = {};
   // Of FT.CREATE, after the name. They include what kvorum lacks, so that it refuses them.
   std::vector<std::string> arguments = {};
-  // What the arguments leave out, such as "has synonyms". A constant; empty: nothing.
+  // What the arguments leave out, such as "is TEMPORARY". A constant; empty: nothing.
   std::string_view unsupported = {};
   std::vector<std::string> aliases = {};
+  WordsByName synonyms = {};  // by group
 };
 
 struct RdbIndexes {
@@ -27,10 +31,13 @@ struct RdbIndexes {
 
   State state = State::kAbsent;
   std::vector<RdbIndex> all = {};
+  WordsByName dictionaries = {};
+  bool has_unreadable_dictionaries = false;
 };
 
-// Takes what a module has saved besides its values. Unless that is a list of indexes, it is skipped
-// and counted in `other_parts`. False: damaged; the input's status says where.
+// Takes what a module has saved besides its values. Unless that is a list of indexes or of
+// dictionaries, it is skipped and counted in `other_parts`. False: damaged; the input's status says
+// where.
 [[nodiscard]] bool take_module_data(RdbInput& input, RdbIndexes& indexes, uint64_t& other_parts);
 
 }  // namespace kvorum::storage

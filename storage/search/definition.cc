@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/search/covered_keys.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
-#include "storage/search/stemmer.h"
 #include "storage/values/row.h"
 
 namespace kvorum::search {
@@ -18,6 +18,14 @@ namespace {
 
 // In the order of FieldType.
 constexpr std::string_view kTypeNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
+constexpr std::string_view kLeastStampOption = "_LEAST_STAMP";
+
+Field field_of_option(std::string_view identifier, FieldType type) {
+  Field field;
+  field.name = field.identifier = identifier;
+  field.type = type;
+  return field;
+}
 
 class DefinitionParser {
  public:
@@ -28,16 +36,21 @@ class DefinitionParser {
     if (in_.left() == 0) in_.fail(has_schema_ ? "Fields arguments are missing" : "No schema found");
     if (result_.prefixes.empty()) result_.prefixes.emplace_back();
     if (result_.score_field.has_value()) find_path(*result_.score_field);
+    if (result_.language_field.has_value()) find_path(*result_.language_field);
     while (in_.left() > 0) read_field();
     if (!in_.status().ok()) return in_.status();
+    if (absl::Status status = CoveredKeys(result_).status(); !status.ok()) return status;
     return std::move(result_);
   }
 
  private:
   void read_option();
+  // False if the next argument is no option that came with format version 17.
+  bool read_new_option();
   void read_language();
   void read_field();
   void read_type(Field& field);
+  [[nodiscard]] bool is_at_field() const;
   bool accept_unless_field(std::string_view option);
   bool read_option_of_type(Field& field);
   void find_path(Field& field);
@@ -51,6 +64,7 @@ class DefinitionParser {
 };
 
 void DefinitionParser::read_option() {
+  if (read_new_option()) return;
   if (in_.accept("ON")) {
     const std::string_view type = in_.take("ON");
     const bool json = base::equal_ignoring_case(type, "JSON");
@@ -69,28 +83,47 @@ void DefinitionParser::read_option() {
     result_.score = parse_real(in_.take("SCORE")).value_or(-1);
     if (result_.score < 0 || result_.score > 1) in_.fail("Invalid score");
   } else if (in_.accept("SCORE_FIELD")) {
-    Field& field = result_.score_field.emplace();
-    field.name = field.identifier = in_.take("SCORE_FIELD");
-    field.type = FieldType::kNumeric;
+    result_.score_field = field_of_option(in_.take("SCORE_FIELD"), FieldType::kNumeric);
   } else if (in_.accept("INDEXALL")) {  // an index always lists all its keys
     if (in_.accept_any("ENABLE DISABLE").empty())
       in_.fail("Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
   } else if (const auto hint = in_.accept_any("NOFREQS NOFIELDS NOOFFSETS NOHL MAXTEXTFIELDS");
              !hint.empty()) {
     result_.hints.push_back(hint);
-  } else if (const auto absent =
-                 in_.accept_any("FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY SKIPINITIALSCAN");
-             !absent.empty()) {
+  } else if (const auto absent = in_.accept_any("PAYLOAD_FIELD TEMPORARY"); !absent.empty()) {
     in_.fail(not_supported(absent));
   } else if (in_.accept_any("ASYNC NOSCOREIDX").empty()) {  // Redis ignores these two
     in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "`"));
   }
 }
 
+bool DefinitionParser::read_new_option() {
+  const std::string_view option = in_.accept_any("FILTER LANGUAGE_FIELD SKIPINITIALSCAN");
+  if (option == "FILTER") {
+    result_.filter = in_.take(option);
+  } else if (option == "LANGUAGE_FIELD") {
+    result_.language_field = field_of_option(in_.take(option), FieldType::kText);
+  } else if (!option.empty()) {
+    result_.skips_initial_scan = true;
+  } else if (in_.accept(kLeastStampOption)) {
+    const auto stamp = base::parse_integer<uint64_t>(in_.take(kLeastStampOption));
+    if (!stamp.has_value()) in_.fail("Invalid stamp");
+    result_.least_stamp = storage::Hlc{stamp.value_or(0)};
+  } else {
+    return false;
+  }
+  result_.new_feature = option.empty() ? "SKIPINITIALSCAN" : option;
+  return true;
+}
+
 void DefinitionParser::read_language() {
-  result_.language = base::lower(in_.take("LANGUAGE"));
-  if (!is_language(result_.language))
-    in_.fail(result_.language == "chinese" ? not_supported("Chinese") : "Invalid language");
+  const std::string_view name = in_.take("LANGUAGE");
+  if (const std::optional<Language> language = find_language(name)) {
+    result_.language = *language;
+  } else {
+    in_.fail(base::equal_ignoring_case(name, "chinese") ? not_supported("Chinese")
+                                                        : "Invalid language");
+  }
 }
 
 void DefinitionParser::read_field() {
@@ -132,13 +165,23 @@ void DefinitionParser::read_type(Field& field) {
   in_.fail(base::concat("Invalid field type for field `", name, "`"));
 }
 
+// Tells "fold TAG", which is a field, from "FOLD text TEXT", which is an option before a field.
+// In a row of fields every second word is a type or AS, so such words come in an odd number after
+// a field's name, and in an even number after an option.
+bool DefinitionParser::is_at_field() const {
+  size_t count = 0;
+  const auto is_next = [&](std::string_view word) {
+    return base::equal_ignoring_case(in_.peek(1 + count), word);
+  };
+  while (is_next("AS") || std::ranges::any_of(kTypeNames, is_next)) ++count;
+  return count % 2 != 0;
+}
+
 // For an option with a value. "weight NUMERIC" begins a field, which FT.ALTER may have appended.
 bool DefinitionParser::accept_unless_field(std::string_view option) {
-  const auto is_next = [this](std::string_view word) {
-    return base::equal_ignoring_case(in_.peek(1), word);
-  };
-  if (!is_next("AS") && std::ranges::none_of(kTypeNames, is_next)) return in_.accept(option);
-  result_.has_field_named_like_option |= base::equal_ignoring_case(in_.peek(0), option);
+  if (!base::equal_ignoring_case(in_.peek(0), option)) return false;
+  if (!is_at_field()) return in_.accept(option);
+  result_.new_feature = "a field that is named like an option";
   return false;
 }
 
@@ -153,6 +196,9 @@ bool DefinitionParser::read_option_of_type(Field& field) {
     field.with_suffix_trie = true;
   } else if (text && in_.accept("NOSTEM")) {
     field.no_stem = true;
+  } else if (text && !is_at_field() && in_.accept("FOLD")) {
+    field.cutting = Cutting::kFolded;
+    result_.new_feature = "FOLD";
   } else if (text && accept_unless_field("WEIGHT")) {
     field.weight = in_.take_real("weight");
   } else if (text && accept_unless_field("PHONETIC")) {
@@ -202,6 +248,8 @@ void DefinitionParser::add(Field field) {
     if (text_fields_ == kMaxTextFields)
       return in_.fail(base::concat("Schema is limited to ", kMaxTextFields, " TEXT fields"));
     field.bit = TextFields(1) << static_cast<int>(text_fields_++);
+    result_.text_fields |= field.bit;
+    if (field.cutting == Cutting::kFolded) result_.folded_fields |= field.bit;
     if (!field.no_stem) result_.stemmed_fields |= field.bit;
   }
   field.number = result_.fields.size();
@@ -223,13 +271,23 @@ bool Definition::has_prefix_of(std::string_view key) const {
 
 void Definition::take_new_fields(Definition altered) {
   fields.append_range(altered.fields | std::views::drop(fields.size()) | std::views::as_rvalue);
+  text_fields = altered.text_fields;
   stemmed_fields = altered.stemmed_fields;
-  has_field_named_like_option = altered.has_field_named_like_option;
+  folded_fields = altered.folded_fields;
+  new_feature = altered.new_feature;
+}
+
+bool Definition::hides(std::string_view hash_field) const {
+  return (score_field.has_value() && hash_field == score_field->name) ||
+         (language_field.has_value() && hash_field == language_field->name);
 }
 
 absl::StatusOr<Definition> parse_definition(std::string_view index, Arguments arguments) {
   size_t bytes = index.size();
-  for (const std::string_view argument : arguments) bytes += argument.size() + 1;
+  // The stamp is added to a definition that has been accepted.
+  const bool has_stamp = arguments.size() >= 2 && arguments[0] == kLeastStampOption;
+  for (const std::string_view argument : arguments.subspan(has_stamp ? 2 : 0))
+    bytes += argument.size() + 1;
   if (bytes > kMaxDefinitionBytes)
     return absl::InvalidArgumentError("ERR the definition of an index is limited to 1 MiB");
   return DefinitionParser(index, arguments).parse();
@@ -283,8 +341,23 @@ absl::StatusOr<std::string> with_more_fields(std::string_view index, std::string
 }
 
 bool only_adds_fields(std::string_view index, std::string_view before, std::string_view after) {
-  return after.starts_with(before) &&
-         with_encoded_fields(index, before, after.substr(before.size())).ok();
+  if (!after.starts_with(before) ||
+      !with_encoded_fields(index, before, after.substr(before.size())).ok()) {
+    return false;
+  }
+  // A name in the filter means another value once a field of the index has it.
+  const Definition altered = *decode_definition(index, after);
+  const auto added =
+      altered.fields | std::views::drop(decode_definition(index, before)->fields.size());
+  return !altered.filter.has_value() || std::ranges::none_of(added, [&](const Field& field) {
+    return altered.filter->contains(base::concat("@", field.name));
+  });
+}
+
+std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp) {
+  const std::string number = base::concat(stamp.value());
+  return base::concat(encode_definition(std::array<std::string_view, 2>{kLeastStampOption, number}),
+                      bytes);
 }
 
 std::string encode_alias(std::string_view index) {

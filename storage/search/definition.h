@@ -12,8 +12,10 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/status/statusor.h"
+#include "storage/disk/types.h"
 #include "storage/json/path.h"
 #include "storage/search/argument_reader.h"
+#include "storage/search/stemmer.h"
 #include "storage/search/vectors/vector_field.h"
 #include "storage/search/words.h"
 #include "storage/values/value_type.h"
@@ -39,6 +41,7 @@ struct Field {
   double weight = 1;              // of a text field
   std::optional<char> separator;  // of a tag field
   VectorField vector;
+  Cutting cutting = Cutting::kPlain;  // of a text field
   bool case_sensitive = false;
   bool sortable = false;
   bool sorts_as_written = false;  // UNF
@@ -54,20 +57,26 @@ struct Definition {
   [[nodiscard]] const Field* find(std::string_view name) const;
   [[nodiscard]] bool is_on_json() const { return type == storage::ValueType::kDocument; }
   [[nodiscard]] bool has_prefix_of(std::string_view key) const;
+  // As in Redis, a whole hash is returned without its score and its language.
+  [[nodiscard]] bool hides(std::string_view hash_field) const;
   // REQUIRES: `altered` is this definition with further fields.
   void take_new_fields(Definition altered);
 
   storage::ValueType type = storage::ValueType::kHash;
   std::vector<std::string> prefixes;  // at least one
-  std::string language = "english";
+  std::optional<std::string> filter;  // see covered_keys.h
+  storage::Hlc least_stamp{0};        // SKIPINITIALSCAN: keys with an earlier one are left out
+  bool skips_initial_scan = false;
+  Language language = Language::kEnglish;
+  std::optional<Field> language_field;
   double score = 1;
   std::optional<Field> score_field;
   std::optional<std::vector<std::string>> own_stop_words;
   StopWords stop_words = StopWords::of_english();
   std::vector<std::string_view> hints;  // NOOFFSETS and its like, which are only shown
   std::deque<Field> fields;  // searches point to them, also while FT.ALTER appends others
-  TextFields stemmed_fields = 0;
-  bool has_field_named_like_option = false;  // which release 0.7.0 cannot parse
+  TextFields text_fields = 0, stemmed_fields = 0, folded_fields = 0;
+  std::string_view new_feature;  // one that release 0.7.0 cannot parse; empty: none
 };
 
 // `arguments`: those after the index's name.
@@ -81,11 +90,13 @@ struct Definition {
 [[nodiscard]] std::string encode_definition(Arguments arguments);
 [[nodiscard]] absl::StatusOr<Definition> decode_definition(std::string_view index,
                                                            std::string_view bytes);
+// For SKIPINITIALSCAN: the same bytes with Definition::least_stamp.
+[[nodiscard]] std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp);
 // The same bytes with further fields, for FT.ALTER.
 [[nodiscard]] absl::StatusOr<std::string> with_more_fields(std::string_view index,
                                                            std::string_view bytes,
                                                            Arguments fields);
-// True if FT.ALTER can make `after` of `before`.
+// True if FT.ALTER can make `after` of `before`, and both cover the same keys.
 [[nodiscard]] bool only_adds_fields(std::string_view index, std::string_view before,
                                     std::string_view after);
 

@@ -19,17 +19,15 @@ absl::Status too_many_expansions() {
                                             kMaxExpansions, " words and tags"));
 }
 
-Expansions::Expansions(const Query& query, Index& index, QueryBudget& budget)
-    : IndexReader(budget) {
-  add_patterns(query, index);
+Expansions::Expansions(Index& index, QueryBudget& budget) : IndexReader(budget), index_(index) {
   start_reading(index.readers());
 }
 
-void Expansions::add_patterns(const Query& query, const Index& index) {
-  for (const Query& child : query.children) add_patterns(child, index);
+void Expansions::add_patterns(const Query& query) {
+  for (const Query& child : query.children) add_patterns(child);
   for (const TermPattern& pattern : query.terms) {
     if (!pattern.is_expanded()) continue;
-    const auto [known, is_new] = columns_[&column_of(query, index)].patterns.try_emplace(pattern);
+    const auto [known, is_new] = columns_[&column_of(query, index_)].patterns.try_emplace(pattern);
     if (is_new) known->second.scan.emplace(known->first);
   }
 }

@@ -22,8 +22,10 @@ namespace kvorum::search {
 
 class Expansions final : public IndexReader {
  public:
-  Expansions(const Query& query, Index& index, QueryBudget& budget);
+  Expansions(Index& index, QueryBudget& budget);
 
+  // Call it for each query of the command, before proceed().
+  void add_patterns(const Query& query);
   // False: it has paused.
   bool proceed();
   // Adds the pattern's terms of this moment, on the search's budget. False: it does not know the
@@ -45,8 +47,8 @@ class Expansions final : public IndexReader {
   };
 
   void term_added(const TermColumn& column, TermNumber term) override;
-  void add_patterns(const Query& query, const Index& index);
 
+  const Index& index_;
   std::map<const TermColumn*, OfColumn> columns_;
   size_t scanned_matches_ = 0;
 };

@@ -169,8 +169,8 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
       storage::append_varint(value_mark({weight, field.bit}), cell_);
       if (value.empty() && field.index_empty) add_term({}, column, cell_);
       size_t words = 0;
-      for_each_word(value, [&](std::string_view word) {
-        if (definition.stop_words.has(word)) return;
+      for_each_word(value, field.cutting, [&](std::string_view word, std::string_view source) {
+        if (definition.stop_words.has(word, source, field.cutting)) return;
         storage::append_row({.name = word}, storage::RowTail::kNothing, waiting_words_);
         if (++words % TermTable::kMaxPrefetched == 0) add_waiting_words(column);
       });

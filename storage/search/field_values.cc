@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <string>
+#include <tuple>
 
 #include "base/text.h"
 #include "storage/json/quoting.h"
@@ -86,6 +87,16 @@ absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& fie
   const auto place = find_in_hash(stored, field);
   if (!place.at_end()) visit(place.row().value);
   return !place.at_end();
+}
+
+Language language_of(const IndexedValue& stored, const Definition& definition) {
+  std::optional<Language> language;
+  if (definition.language_field.has_value()) {
+    std::ignore = for_each_value(stored, *definition.language_field, [&](std::string_view name) {
+      if (!language.has_value()) language = find_language(name);
+    });
+  }
+  return language.value_or(definition.language);
 }
 
 std::optional<storage::GeoPoint> parse_point(std::string_view text) {

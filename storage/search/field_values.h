@@ -34,6 +34,9 @@ absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& fie
 absl::Status for_each_matched_value(std::string_view document, const json::Matches& matches,
                                     const Field& field, VisitText visit);
 
+// By LANGUAGE_FIELD. The index's language if the key names none that is known.
+[[nodiscard]] Language language_of(const IndexedValue& stored, const Definition& definition);
+
 // "longitude,latitude". Nullopt also for a point that is not on the map.
 [[nodiscard]] std::optional<storage::GeoPoint> parse_point(std::string_view text);
 

@@ -13,10 +13,12 @@ namespace kvorum::search {
 Index::Index(const Definition& definition, uint64_t hash_seed)
     : definition_(definition),
       hash_seed_(hash_seed),
-      stemmer_(std::make_unique<Stemmer>(definition.language)),
+      covered_(definition),
+      stemmer_(std::make_unique<Stemmer>()),
       documents_(hash_seed),
-      words_(hash_seed, readers_, stemmer_.get()),
+      words_(hash_seed, readers_, stemmer_.get(), definition.language),
       missing_fields_(hash_seed, readers_),
+      languages_(definition.language),
       trees_{&documents_.tree(), &expiries_.tree()} {
   register_column(words_);
   register_column(missing_fields_);
@@ -51,7 +53,7 @@ void Index::add_new_fields() {
 bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker,
                    size_t room_bytes) {
   const std::optional<DocumentNumber> known = documents_.find(key);
-  const bool stays = entry != nullptr && entry->type() == definition_.type;
+  const bool stays = entry != nullptr && covered_.has({*entry, hash_seed_});
   if (!known.has_value() && !stays) return true;
   const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
   for (IndexReader* reader : readers_) reader->document_changes(number, !stays);
@@ -59,6 +61,7 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
   if (!stays) {
     replace_rows(number, {});
     documents_.remove(number);
+    if (documents_.size() == 0) languages_.clear();
     return true;
   }
   Document& document = documents_[number];
@@ -70,6 +73,10 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
     replace_rows(number, made);
     documents_.set_extract(number, made.extract);
     document.word_bytes = made.word_bytes;
+    if (definition_.language_field.has_value()) {
+      languages_.set(number, search::language_of({*entry, hash_seed_}, definition_));
+      words_.add_stems(document.words(), languages_[number]);
+    }
   }
   documents_.set_indexed(number, entry->stamp().hlc, made.figures);
   document.fields = static_cast<uint16_t>(columns_.size());
@@ -142,7 +149,7 @@ void Index::end_readers() {
 }
 
 void Index::list(const storage::Entry& entry) {
-  if (entry.type() != definition_.type || documents_.find(entry.key()).has_value()) return;
+  if (documents_.find(entry.key()).has_value() || !covered_.has({entry, hash_seed_})) return;
   next_listed_ = std::min(next_listed_, documents_.add(entry.key()));
   ++listed_;
 }
@@ -163,7 +170,7 @@ uint64_t Index::row_count() const {
 }
 
 size_t Index::column_bytes() const {
-  size_t bytes = expiries_.memory_bytes();
+  size_t bytes = expiries_.memory_bytes() + languages_.memory_bytes() + words_.memory_bytes();
   for (const storage::Tree* tree : std::span(trees_).subspan(1)) bytes += tree->memory_bytes();
   for (const TermTable* table : term_tables_) bytes += table->memory_bytes();
   for (const Column& column : columns_)
@@ -231,6 +238,7 @@ uint64_t Index::relocate(uint64_t cursor, storage::Relocation& relocation) {
   }
   const uint64_t end = std::min<uint64_t>(cursor + kDocumentsPerStep, documents_.end());
   expiries_.relocate_page_at(static_cast<DocumentNumber>(cursor), relocation);
+  languages_.relocate_page_at(static_cast<DocumentNumber>(cursor), relocation);
   for (const Column& column : columns_) {
     if (column.numbers != nullptr)
       column.numbers->relocate_page_at(static_cast<DocumentNumber>(cursor), relocation);

@@ -12,6 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "storage/keyspace/entry.h"
+#include "storage/search/covered_keys.h"
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
 #include "storage/search/extract_maker.h"
@@ -38,7 +39,7 @@ class Index {
   Index(const Index&) = delete;
   Index& operator=(const Index&) = delete;
 
-  // Makes the index show `entry` for the key. Null, or another type: nothing.
+  // Makes the index show `entry` for the key. Null, or one that it does not cover: nothing.
   // False: that would take more than the room, and the index is of no further use.
   // REQUIRES: the key has one of the prefixes.
   bool update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker,
@@ -72,6 +73,7 @@ class Index {
   void visit_expiring_keys(absl::FunctionRef<bool(std::string_view key)> visit) const;
   [[nodiscard]] std::span<VectorColumn* const> vector_columns() const { return vector_columns_; }
   [[nodiscard]] Stemmer& stemmer() const { return *stemmer_; }
+  [[nodiscard]] Language language_of(DocumentNumber document) const { return languages_[document]; }
 
   // With the listed keys.
   [[nodiscard]] size_t size() const { return documents_.size(); }
@@ -118,12 +120,14 @@ class Index {
 
   const Definition& definition_;
   const uint64_t hash_seed_;
+  const CoveredKeys covered_;
   const std::unique_ptr<Stemmer> stemmer_;
   IndexReader::List readers_;
   Documents documents_;
   std::vector<Column> columns_;  // one for each field
   TermColumn words_, missing_fields_;
   NumberColumn expiries_{true};
+  DocumentColumn<Language> languages_;  // empty without LANGUAGE_FIELD
   // Of all the above.
   std::vector<storage::Tree*> trees_;
   std::vector<TermTable*> term_tables_;

@@ -6,6 +6,7 @@
 
 #include "storage/search/leaf_matchers.h"
 #include "storage/search/nearness.h"
+#include "storage/search/profile.h"
 
 namespace kvorum::search {
 namespace {
@@ -164,9 +165,7 @@ class NotOrOptional final : public CompositeMatcher {
   bool is_of_words() const override { return false; }
 };
 
-}  // namespace
-
-std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context) {
+std::unique_ptr<Matcher> make_matcher_of_kind(const Query& query, QueryContext& context) {
   switch (query.kind) {
     case Query::Kind::kAnd:
       return std::make_unique<Intersection>(query, context);
@@ -178,6 +177,13 @@ std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context)
     default:
       return make_leaf_matcher(query, context);
   }
+}
+
+}  // namespace
+
+std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context) {
+  const auto make = [&] { return make_matcher_of_kind(query, context); };
+  return context.profile == nullptr ? make() : context.profile->measure(query, context, make);
 }
 
 }  // namespace kvorum::search

@@ -22,6 +22,7 @@
 namespace kvorum::search {
 
 class Expansions;
+class Profile;
 
 // A word that a query looks for.
 struct WordInFields {
@@ -31,10 +32,11 @@ struct WordInFields {
 
 struct QueryContext {
   const Index& index;
-  Stemmer& stemmer;  // of the query's language
+  const Language language;  // of the query
   QueryBudget& budget;
   const Scorer scorer;
   Expansions* expansions = nullptr;  // null once the matchers are made
+  Profile* profile = nullptr;        // null unless it is FT.PROFILE
   ScoreBuffers buffers = {};
   size_t expanded_terms = 0;
 };

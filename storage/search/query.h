@@ -29,6 +29,9 @@ struct TermPattern {
   Kind kind = Kind::kExact;
   std::string text = {};
   int distance = 0;
+  // Of a fuzzy word.
+  bool allows_swaps = false;  // two neighbours in the wrong order count as one edit
+  bool is_prefix = false;     // a term may have any letters after it
 };
 
 // How near the words of an intersection have to be.
@@ -47,7 +50,7 @@ struct Query {
     kOr,        // of `children`
     kNot,       // of one child
     kOptional,  // everything; those that its child matches score higher
-    kWord,      // the one of `terms`, in any of `text_fields`
+    kWord,      // any of `terms`, in any of `text_fields`; only an expansion has several
     kTag,       // any of `terms`, in `field`
     kNumber,    // `interval`, in `field`
     kCircle,    // `circle`, in `field`
@@ -56,7 +59,14 @@ struct Query {
     kVector,    // within the radius of `vector`
   };
 
+  enum class Origin : uint8_t {
+    kWritten,
+    kExpansion,  // synonyms, completions or corrections of a word. They score as one word.
+    kCuttings,   // a union of the same text for plain fields, and then for those with FOLD
+  };
+
   Kind kind = Kind::kNothing;
+  Origin origin = Origin::kWritten;
   std::vector<Query> children = {};
   const Field* field = nullptr;
   std::vector<TermPattern> terms = {};

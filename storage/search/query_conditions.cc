@@ -9,6 +9,7 @@
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
 #include "storage/search/unicode.h"
+#include "storage/search/word_queries.h"
 
 namespace kvorum::search {
 namespace {
@@ -51,24 +52,12 @@ std::optional<TermPattern> take_pattern(TokenReader& in) {
     if (in.accept("*")) pattern.text = "*";
     const bool ends_with_star = in.peek(1).is("*") && in.touches_next();
     const std::string affix = take_term(in);
-    for (const char c : affix) {
-      if (c == '*' || c == '?' || c == '\\') pattern.text += '\\';
-      pattern.text += c;
-    }
+    pattern.text += literal_in_wildcard(affix);
     if (ends_with_star) pattern.text += in.take().text;
     if (affix.size() < in.options.shortest_affix) return std::nullopt;
   }
   if (pattern.text.size() > kMaxPatternBytes) in.fail_at(first, "ERR a pattern is too long");
   return pattern;
-}
-
-Query word_query(TermPattern term, TextFields fields) {
-  make_lower(term.text);
-  return {.kind = Query::Kind::kWord, .terms = {std::move(term)}, .text_fields = fields};
-}
-
-bool is_stop_word(const TokenReader& in, std::string_view word) {
-  return !in.options.keeps_stop_words && in.definition.stop_words.has(word);
 }
 
 Query read_fuzzy(TokenReader& in, TextFields fields) {
@@ -79,7 +68,7 @@ Query read_fuzzy(TokenReader& in, TextFields fields) {
   term.text = take_term(in);
   for (int i = 0; i < term.distance; ++i) in.expect("%");
   if (term.text.size() > kMaxPatternBytes) in.fail_at(first, "ERR a fuzzy word is too long");
-  return word_query(std::move(term), fields);
+  return query_of_pattern(in, term, fields);
 }
 
 Query empty_text_query(TokenReader& in, TextFields fields) {
@@ -89,31 +78,25 @@ Query empty_text_query(TokenReader& in, TextFields fields) {
   if (fields != kAllTextFields && fields != 0 &&
       std::ranges::none_of(in.definition.fields, indexes_empty))
     in.fail(kNeedsIndexEmpty);
-  return word_query({}, fields);
+  return {.kind = Query::Kind::kWord, .terms = {TermPattern()}, .text_fields = fields};
 }
 
-// Stop words take no place in the indexed text, so they take none here.
 QueryPart read_phrase(TokenReader& in, TextFields fields) {
-  std::vector<Query> words;
-  const auto add = [&](std::string_view word) {
-    if (words.size() == kMaxQueryTokens) return in.fail("ERR a phrase is too long");
-    Query query = word_query({.text = std::string(word)}, fields);
-    if (!is_stop_word(in, query.terms.front().text)) words.push_back(std::move(query));
-  };
-  if (in.accept("\"")) {
-    do {
-      const Token& token = in.peek();
-      const size_t before = words.size();
-      add(take_term(in));
-      // As in Redis. Redis OM turns this error into advice on stop words.
-      if (before < 2 && words.size() == before) in.fail_at(token);
-    } while (in.status().ok() && !in.accept("\""));
-  } else {
+  if (!in.accept("\"")) {
     const std::string_view text = in.take().contents();
-    if (text.empty()) return empty_text_query(in, fields);
-    for_each_word(text, add);
+    return text.empty() ? empty_text_query(in, fields) : query_of_phrase(in, text, fields);
   }
-  return join(Query::Kind::kAnd, std::move(words), {.slop = 0, .in_order = true});
+  std::vector<std::string> words;
+  do {
+    const Token& token = in.peek();
+    const std::string& word = words.emplace_back(take_term(in));
+    // As in Redis. Redis OM turns this error into advice on stop words.
+    if (words.size() <= 2 && !in.options.keeps_stop_words &&
+        in.definition.stop_words.has(to_lower(word), word, Cutting::kPlain)) {
+      in.fail_at(token);
+    }
+  } while (in.status().ok() && !in.accept("\""));
+  return query_of_phrase(in, words, fields);
 }
 
 // Nullopt: it matches nothing.
@@ -156,11 +139,40 @@ Query::Circle take_circle(TokenReader& in) {
   return circle.value_or(Query::Circle());
 }
 
-void set_attribute(TokenReader& in, const std::string& name, std::string_view value, Query& query) {
+struct Attribute {
+  std::string name, value;  // the name in lower case
+};
+
+std::vector<Attribute> take_attributes(TokenReader& in) {
+  std::vector<Attribute> all;
+  in.expect("=>");
+  in.expect("{");
+  while (in.peek().kind == TokenKind::kParameter) {
+    std::string name = base::lower(in.take().contents());
+    in.expect(":");
+    all.push_back({std::move(name), take_term(in)});
+    if (!in.accept(";")) break;
+  }
+  in.expect("}");
+  return all;
+}
+
+void fail_attribute(TokenReader& in, const Attribute& attribute) {
+  in.fail(
+      base::concat("Invalid value (", excerpt(attribute.value), ") for `", attribute.name, "`"));
+}
+
+bool truth_of(TokenReader& in, const Attribute& attribute) {
+  const std::string word = base::lower(attribute.value);
+  const bool yes = word == "true" || word == "1";
+  if (!yes && word != "false" && word != "0") fail_attribute(in, attribute);
+  return yes;
+}
+
+void set_attribute(TokenReader& in, const Attribute& attribute, Query& query) {
+  const auto& [name, value] = attribute;
   if (query.vector != nullptr && set_vector_option(in, name, value, *query.vector)) return;
-  const std::string word = base::lower(value);
-  const bool yes = word == "true" || word == "1", no = word == "false" || word == "0";
-  bool valid = yes || no;
+  bool valid = true;
   if (name == "weight") {
     query.weight = parse_real(value).value_or(-1);
     valid = query.weight >= 0 && std::isfinite(query.weight);
@@ -168,13 +180,44 @@ void set_attribute(TokenReader& in, const std::string& name, std::string_view va
     query.nearness.slop = base::parse_integer<int64_t>(value).value_or(-2);
     valid = query.nearness.slop >= -1;
   } else if (name == "inorder") {
-    query.nearness.in_order = yes;
+    query.nearness.in_order = truth_of(in, attribute);
+  } else if (name == "text" || name == "prefix" || name == "typos") {
+    in.fail(base::concat("Attribute ", name, " is only for a parameter with `$text: true`"));
   } else if (name != "phonetic") {
     in.fail(base::concat("Invalid attribute ", excerpt(name)));
-  } else if (yes) {
+  } else if (truth_of(in, attribute)) {
     in.fail(not_supported("$phonetic"));
   }
-  if (!valid) in.fail(base::concat("Invalid value (", excerpt(value), ") for `", name, "`"));
+  if (!valid) fail_attribute(in, attribute);
+}
+
+// A parameter with $text among its attributes.
+bool begins_typed_text(const TokenReader& in) {
+  constexpr size_t kTokensOfAttribute = 4;  // with its semicolon
+  if (in.peek().kind != TokenKind::kParameter || !in.peek(1).is("=>")) return false;
+  for (size_t at = 3; in.peek(at - 1).is(at == 3 ? "{" : ";"); at += kTokensOfAttribute) {
+    if (base::equal_ignoring_case(in.peek(at).text, "$text")) return true;
+  }
+  return false;
+}
+
+Query read_typed_text(TokenReader& in, TextFields fields) {
+  // With a few bytes more, the text is seen to be too long, and its last letter is whole.
+  const std::string_view text = in.value_of(in.take(), kMaxTypedBytes + 4);
+  Typing typing;
+  std::vector<Attribute> others;
+  for (Attribute& attribute : take_attributes(in)) {
+    if (attribute.name == "prefix") {
+      typing.completes_last_word = truth_of(in, attribute);
+    } else if (attribute.name == "typos") {
+      typing.allows_typos = truth_of(in, attribute);
+    } else if (attribute.name != "text" || !truth_of(in, attribute)) {
+      others.push_back(std::move(attribute));
+    }
+  }
+  Query query = query_of_typed_text(in, text, fields, typing);
+  for (const Attribute& attribute : others) set_attribute(in, attribute, query);
+  return query;
 }
 
 }  // namespace
@@ -185,6 +228,15 @@ QueryPart join(Query::Kind kind, std::vector<Query> children, Nearness nearness)
   return Query{.kind = kind, .children = std::move(children), .nearness = nearness};
 }
 
+std::string literal_in_wildcard(std::string_view text) {
+  std::string pattern;
+  for (const char c : text) {
+    if (c == '*' || c == '?' || c == '\\') pattern += '\\';
+    pattern += c;
+  }
+  return pattern;
+}
+
 bool begins_text(const TokenReader& in) {
   const Token& token = in.peek();
   return is_term(token) || token.is("\"") || token.is("%") || begins_pattern(in);
@@ -193,17 +245,17 @@ bool begins_text(const TokenReader& in) {
 QueryPart read_text(TokenReader& in, TextFields fields) {
   const Token& token = in.peek();
   if (token.is("%")) return read_fuzzy(in, fields);
+  if (begins_typed_text(in)) return read_typed_text(in, fields);
   if (begins_pattern(in)) {
     std::optional<TermPattern> pattern = take_pattern(in);
-    return pattern.has_value() ? word_query(*std::move(pattern), fields) : Query();
+    return pattern.has_value() ? query_of_pattern(in, *pattern, fields) : Query();
   }
   if (token.is("\"") || token.kind == TokenKind::kQuoted) return read_phrase(in, fields);
-  const bool stems = !in.options.verbatim && (fields & in.definition.stemmed_fields) != 0;
-  Query word = word_query({stems ? Form::kStemmed : Form::kExact, take_term(in)}, fields);
-  if (word.terms.front().text.empty()) return empty_text_query(in, fields);
-  if (token.kind != TokenKind::kParameter && is_stop_word(in, word.terms.front().text))
-    return std::nullopt;
-  return word;
+  const std::string word = take_term(in);
+  if (word.empty()) return empty_text_query(in, fields);
+  QueryPart query = query_of_word(in, word, fields);
+  // A parameter that is a stop word matches nothing, so that no input widens a query.
+  return token.kind == TokenKind::kParameter && !query.has_value() ? Query() : std::move(query);
 }
 
 QueryPart read_tags(TokenReader& in, const Token& name) {
@@ -274,15 +326,8 @@ bool begins_attributes(const TokenReader& in) { return in.peek().is("=>") && !in
 
 void read_attributes(TokenReader& in, QueryPart& part) {
   Query unused;
-  in.expect("=>");
-  in.expect("{");
-  while (in.peek().kind == TokenKind::kParameter) {
-    const std::string name = base::lower(in.take().contents());
-    in.expect(":");
-    set_attribute(in, name, take_term(in), part.has_value() ? *part : unused);
-    if (!in.accept(";")) break;
-  }
-  in.expect("}");
+  for (const Attribute& attribute : take_attributes(in))
+    set_attribute(in, attribute, part.has_value() ? *part : unused);
 }
 
 absl::StatusOr<Query::Circle> make_circle(storage::GeoPoint center, double radius,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "storage/search/query.h"
@@ -15,8 +16,11 @@ using QueryPart = std::optional<Query>;
 // An intersection or a union of the children. One child stands for itself.
 [[nodiscard]] QueryPart join(Query::Kind kind, std::vector<Query> children, Nearness nearness = {});
 
+// The text with a backslash before each byte that has a meaning in a wildcard.
+[[nodiscard]] std::string literal_in_wildcard(std::string_view text);
+
 [[nodiscard]] bool begins_text(const TokenReader& in);
-// A word, a pattern or a phrase.
+// A word, a pattern, a phrase, or the text of a search box with its attributes.
 QueryPart read_text(TokenReader& in, TextFields fields);
 
 // Call these after "@name:", and the last one after "@name".

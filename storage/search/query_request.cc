@@ -69,9 +69,7 @@ bool QueryRequestReader::read_option() {
       if (const Field* field = field_of(name, FieldType::kText)) options_.text_fields |= field->bit;
     }
   } else if (in_.accept("LANGUAGE")) {
-    result_.language = base::lower(in_.take("LANGUAGE"));
-    if (!is_language(result_.language))
-      in_.fail(result_.language == "chinese" ? not_supported("Chinese") : "No such language");
+    read_language();
   } else if (in_.accept("SCORER")) {
     read_scorer();
   } else if (in_.accept("TIMEOUT")) {
@@ -104,6 +102,16 @@ void QueryRequestReader::read_dialect() {
   options_.dialect = base::parse_integer<int>(in_.take("DIALECT")).value_or(0);
   if (options_.dialect < 1 || options_.dialect > 4)
     in_.fail("DIALECT requires a non negative integer >=1 and <= 4");
+}
+
+void QueryRequestReader::read_language() {
+  const std::string_view name = in_.take("LANGUAGE");
+  if (const std::optional<Language> language = find_language(name)) {
+    result_.language = *language;
+  } else {
+    in_.fail(base::equal_ignoring_case(name, "chinese") ? not_supported("Chinese")
+                                                        : "No such language");
+  }
 }
 
 void QueryRequestReader::read_scorer() {
@@ -158,8 +166,7 @@ std::vector<NamedField> QueryRequestReader::take_fields(std::string_view option)
 }
 
 void QueryRequestReader::refuse_option() {
-  const std::string_view absent =
-      in_.accept_any("HIGHLIGHT SUMMARIZE WITHPAYLOADS PAYLOAD EXPLAINSCORE EXPANDER");
+  const std::string_view absent = in_.accept_any("WITHPAYLOADS PAYLOAD EXPLAINSCORE EXPANDER");
   if (!absent.empty()) return in_.fail(not_supported(absent));
   const size_t position = in_.position();
   in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "` at position ", position,

@@ -25,8 +25,8 @@ struct QueryRequest {
   std::vector<std::string> distance_names;
   int dialect = 1;
   Scoring scoring = Scoring::kBm25Std;
-  std::string language;     // of its words; empty: the index's
-  uint64_t timeout_ms = 0;  // 0: none
+  Language language = Language::kEnglish;  // of its words
+  uint64_t timeout_ms = 0;                 // 0: none
 };
 
 // One item of RETURN or LOAD.
@@ -47,6 +47,8 @@ class QueryRequestReader {
       : in_(in), definition_(definition), text_(in.take("the query")) {
     options_.dialect = defaults.dialect;
     options_.shortest_affix = defaults.shortest_affix;
+    options_.synonyms = defaults.synonyms;
+    result_.language = definition.language;
     result_.scoring = defaults.scoring;
     result_.timeout_ms = defaults.timeout_ms;
   }
@@ -65,6 +67,7 @@ class QueryRequestReader {
 
  private:
   void read_dialect();
+  void read_language();
   void read_scorer();
   void read_parameters();
   void add_distances(const Query& query);

@@ -28,17 +28,16 @@ Order order_of(const Selection& selection, const QueryRequest& request) {
 }  // namespace
 
 Search::Search(const QueryRequest& request, const Selection& selection, Index& index,
-               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions)
+               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions,
+               Profile* profile)
     : IndexReader(budget),
       request_(request),
       selection_(selection),
       order_(order_of(selection, request)),
       index_(index),
       values_(index.documents(), keyspace),
-      context_{
-          index,
-          request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
-          budget, Scorer(request.scoring, index), expansions},
+      context_{index,      request.language, budget, Scorer(request.scoring, index),
+               expansions, profile},
       matcher_(make_matcher(request.query, context_)),
       contenders_(order_, selection.sort_field, context_),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,

@@ -38,11 +38,12 @@ struct Selection {
 
 class Search final : public MatchStream, IndexReader {
  public:
-  // The request and the budget outlive it. If the index goes first, the budget gets an error.
-  // Patterns that `expansions` lacks are expanded at once.
-  // REQUIRES: the index is ready, and up to date with the keyspace.
+  // The request, the budget and the profile outlive it. If the index goes first, the budget gets an
+  // error. Patterns that `expansions` lacks are expanded at once. REQUIRES: the index is ready, and
+  // up to date with the keyspace.
   Search(const QueryRequest& request, const Selection& selection, Index& index,
-         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions = nullptr);
+         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions = nullptr,
+         Profile* profile = nullptr);
 
   // For a key that the index shows with another value than the keyspace has.
   void use_value(const storage::Entry& entry);
@@ -89,7 +90,6 @@ class Search final : public MatchStream, IndexReader {
   const Order order_;
   const Index& index_;
   KeptValues values_;
-  std::optional<Stemmer> other_stemmer_;
   QueryContext context_;
   const std::unique_ptr<Matcher> matcher_;
   std::optional<WordPositions> positions_;  // for the scorers that need distances

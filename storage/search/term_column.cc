@@ -1,7 +1,9 @@
 #include "storage/search/term_column.h"
 
 #include <algorithm>
+#include <bit>
 #include <string>
+#include <utility>
 
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
@@ -16,6 +18,9 @@ using storage::RowTail;
 using storage::Tree;
 
 namespace {
+
+static_assert(kLanguageCount <= 32);
+uint32_t bit_of(Language language) { return uint32_t{1} << std::to_underlying(language); }
 
 void insert_numbered(Tree& tree, std::string_view name, TermNumber number) {
   std::string row;
@@ -42,8 +47,7 @@ TermNumber TermColumn::find_or_add(std::string_view term) {
   if (const std::optional<TermNumber> known = terms_.find(term)) return *known;
   const TermNumber number = terms_.add(term);
   insert_numbered(dictionary_, term, number);
-  if (const std::string name = stem_row_name(term); !name.empty())
-    insert_numbered(stems_, name, number);
+  add_stem(number, language_);
   for (IndexReader* reader : readers_) reader->term_added(*this, number);
   return number;
 }
@@ -110,25 +114,50 @@ void TermColumn::remove_term(TermNumber number) {
   for (IndexReader* reader : readers_) reader->term_goes(*this, number);
   const std::string_view term = terms_[number].view();
   erase_named(dictionary_, term);
-  if (const std::string name = stem_row_name(term); !name.empty()) erase_named(stems_, name);
+  for (uint32_t left = further_languages_[number] | bit_of(language_); left != 0;
+       left &= left - 1) {
+    const std::string name = stem_row_name(term, static_cast<Language>(std::countr_zero(left)));
+    if (!name.empty()) erase_named(stems_, name);
+  }
+  if (further_languages_[number] != 0) further_languages_.set(number, 0);
   terms_.remove(number);
+  if (terms_.size() == 0) further_languages_.clear();
 }
 
-std::string TermColumn::stem_row_name(std::string_view word) const {
+void TermColumn::add_stems(TermCell words, Language language) {
+  if (language == language_) return;
+  base::LongLoop loop;
+  words.for_each_term([&](TermNumber number, const Occurrences&) {
+    loop.step();
+    const uint32_t known = further_languages_[number];
+    if ((known & bit_of(language)) != 0) return;
+    further_languages_.set(number, known | bit_of(language));
+    add_stem(number, language);
+  });
+}
+
+void TermColumn::add_stem(TermNumber number, Language language) {
+  if (const std::string name = stem_row_name(text_of(number), language); !name.empty())
+    insert_numbered(stems_, name, number);
+}
+
+std::string TermColumn::stem_row_name(std::string_view word, Language language) const {
   constexpr size_t kShortestStemmed = 4;  // as in Redis
   if (stemmer_ == nullptr || word.size() < kShortestStemmed) return {};
-  const std::string_view stem = stemmer_->stem_of(word);
-  return stem == word ? std::string() : base::concat(stem, std::string_view("\0", 1), word);
+  const std::string_view stem = stemmer_->stem_of(word, language);
+  const std::array<char, 2> middle = {'\0', static_cast<char>(language)};
+  return stem == word ? std::string() : base::concat(stem, std::string_view(middle), word);
 }
 
 void TermColumn::visit_from(std::string_view first, VisitTerm visit) const {
   visit_names(dictionary_, first, visit);
 }
 
-void TermColumn::visit_with_stem(std::string_view stem, VisitTerm visit) const {
+void TermColumn::visit_with_stem(std::string_view stem, VisitForm visit) const {
   const std::string prefix = base::concat(stem, std::string_view("\0", 1));
   visit_names(stems_, prefix, [&](std::string_view name, TermNumber number) {
-    return name.starts_with(prefix) && visit(name.substr(prefix.size()), number);
+    return name.starts_with(prefix) && visit(name.substr(prefix.size() + 1), number,
+                                             static_cast<Language>(name[prefix.size()]));
   });
 }
 

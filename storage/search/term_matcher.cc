@@ -50,8 +50,9 @@ class TermMatcher final : public Matcher {
   };
   struct Group {
     TextFields fields = 0;
-    std::vector<Term> terms = {};  // by number
-    uint64_t documents = 0;        // for the idf of all its terms; 0: each has its own
+    std::vector<Term> terms = {};           // by number
+    uint64_t documents = 0;                 // for the idf of all its terms; 0: each has its own
+    std::optional<Language> language = {};  // of the documents that count; none: all
   };
   // The matches of one group on one page.
   struct Finding {
@@ -65,6 +66,7 @@ class TermMatcher final : public Matcher {
   void add_exact(std::string_view text);
   void add_expanded_terms();
   void add_forms(const std::string& word, TextFields fields);
+  [[nodiscard]] bool is_used_in(Language language, TermNumber word) const;
 
   [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
   void find(Group& group, const Finding& finding);
@@ -96,6 +98,7 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
   for (const TermPattern& pattern : query.terms) {
     if (!pattern.is_expanded()) add_exact(pattern.text);
   }
+  if (query.origin == Query::Origin::kExpansion) groups_.front().documents = postings_;
   if (is_of_words() && query.terms.front().kind == TermPattern::Kind::kStemmed) {
     add_forms(query.terms.front().text,
               query.text_fields & context.index.definition().stemmed_fields);
@@ -148,16 +151,32 @@ void TermMatcher::add_expanded_terms() {
 
 // As in Redis, the other forms count as one word, and the stem as another.
 void TermMatcher::add_forms(const std::string& word, TextFields fields) {
-  const std::string stem(context_.stemmer.stem_of(word));
+  const std::string stem(context_.index.stemmer().stem_of(word, context_.language));
   if (stem != word) {
     groups_.push_back({fields});
     add_exact(stem);
   }
-  groups_.push_back({fields});
+  const size_t first_group = groups_.size();
   const uint64_t before = postings_;
-  column_.visit_with_stem(
-      stem, [this](std::string_view, TermNumber number) { return add_to_last_group(number); });
-  groups_.back().documents = postings_ - before;
+  const bool has_languages = context_.index.definition().language_field.has_value();
+  column_.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language language) {
+    if (has_languages && !is_used_in(language, number)) return context_.budget.spend();
+    const auto of_group = has_languages ? std::optional(language) : std::nullopt;
+    if (groups_.size() == first_group || groups_.back().language != of_group)
+      groups_.push_back({.fields = fields, .language = of_group});
+    return add_to_last_group(number);
+  });
+  for (Group& group : std::span(groups_).subspan(first_group)) group.documents = postings_ - before;
+}
+
+// A word keeps a stem when the last document of that language loses it. Counting such a word would
+// make scores depend on the node's past.
+bool TermMatcher::is_used_in(Language language, TermNumber word) const {
+  for (PostingList::Cursor cursor(column_.postings(word), 0); !cursor.at_end(); cursor.skip(1)) {
+    if (context_.index.language_of(cursor.document()) == language) return true;
+    if (!context_.budget.spend()) break;
+  }
+  return false;
 }
 
 bool TermMatcher::has_position() const {
@@ -292,6 +311,10 @@ void TermMatcher::add_matches(const Group& group, Term& term, std::span<const Po
   // No branch depends on the posting, as it is a toss-up whether its document is a candidate.
   const auto is_wanted = [&](const Posting& posting) {
     const bool hint_fits = ignores_hints || allowed_hints_.test(posting.next_words);
+    if (group.language.has_value() &&
+        context_.index.language_of(posting.document) != *group.language) {
+      return false;
+    }
     return (int{finding.candidates.has(posting.document)} & int{hint_fits}) != 0;
   };
   if (finding.scores == nullptr && (!are_words || group.fields == kAllTextFields)) {

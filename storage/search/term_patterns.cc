@@ -61,18 +61,23 @@ bool is_stray_byte(std::string_view letter) {
 // Compares terms with a fuzzy word by Levenshtein's distance, a row for each letter of the term.
 class PatternScan::FuzzyWord {
  public:
-  explicit FuzzyWord(const TermPattern& pattern) : most_edits_(pattern.distance) {
+  explicit FuzzyWord(const TermPattern& pattern)
+      : most_edits_(pattern.distance),
+        allows_swaps_(pattern.allows_swaps),
+        is_prefix_(pattern.is_prefix) {
     for (std::string_view text = pattern.text; !text.empty();
          text.remove_prefix(letters_.back().size()))
       letters_.push_back(text.substr(0, first_letter_bytes(text)));
     row_.resize(letters_.size() + 1);
-    next_row_ = row_;
+    earlier_row_ = next_row_ = row_;
     has_stray_byte_ = std::ranges::any_of(letters_, is_stray_byte);
   }
 
   bool is_near(std::string_view term, QueryBudget& budget) {
     next_viable_.clear();
     std::ranges::iota(row_, 0);
+    last_letter_ = {};
+    if (is_prefix_ && row_.back() <= most_edits_) return !term.empty();
     bool may_skip = !has_stray_byte_;
     for (size_t at = 0; at < term.size() && budget.spend(1 + letters_.size() / 8);) {
       const std::string_view letter = term.substr(at, first_letter_bytes(term.substr(at)));
@@ -81,6 +86,7 @@ class PatternScan::FuzzyWord {
         if (may_skip) find_next_viable(term.substr(0, at), letter);
         return false;
       }
+      if (is_prefix_ && row_.back() <= most_edits_) return true;
       at += letter.size();
     }
     return !term.empty() && row_.back() <= most_edits_;
@@ -96,10 +102,15 @@ class PatternScan::FuzzyWord {
       const std::string_view own = letters_[i - 1];
       const int replacing = row_[i - 1] + (own[0] == letter[0] && own == letter ? 0 : 1);
       next_row_[i] = std::min({replacing, row_[i] + 1, next_row_[i - 1] + 1});
+      if (allows_swaps_ && i > 1 && own == last_letter_ && letters_[i - 2] == letter)
+        next_row_[i] = std::min(next_row_[i], earlier_row_[i - 2] + 1);
       least = std::min(least, next_row_[i]);
     }
-    if (least <= most_edits_) std::swap(row_, next_row_);
-    return least <= most_edits_;
+    if (least > most_edits_) return false;
+    std::swap(earlier_row_, row_);
+    std::swap(row_, next_row_);
+    last_letter_ = letter;
+    return true;
   }
 
   // All edits are used up after `beginning`, so only the word's own letters can follow it.
@@ -112,9 +123,11 @@ class PatternScan::FuzzyWord {
   }
 
   const int most_edits_;
+  const bool allows_swaps_, is_prefix_;
   std::vector<std::string_view> letters_;
   bool has_stray_byte_ = false;
-  std::vector<int> row_, next_row_;  // the distances from each beginning of the word
+  std::vector<int> earlier_row_, row_, next_row_;  // the distances from each beginning of the word
+  std::string_view last_letter_;                   // of the term, which has led to row_
   std::string next_viable_;
 };
 
@@ -134,6 +147,13 @@ bool PatternScan::matches(std::string_view term, QueryBudget& budget) {
 
 bool PatternScan::proceed(const TermColumn& column, bool may_pause, QueryBudget& budget,
                           absl::FunctionRef<void(TermNumber)> visit) {
+  return proceed(
+      [&](std::string_view first, TermColumn::VisitTerm each) { column.visit_from(first, each); },
+      may_pause, budget, [&](std::string_view, TermNumber number) { visit(number); });
+}
+
+bool PatternScan::proceed(SortedTerms terms, bool may_pause, QueryBudget& budget,
+                          absl::FunctionRef<void(std::string_view, TermNumber)> visit) {
   // A search from the dictionary's root takes as long as passing over so many terms.
   constexpr int kTermsPerSearch = 24;
   const auto must_stop = [&] { return may_pause ? budget.must_pause() : !budget.status().ok(); };
@@ -145,12 +165,12 @@ bool PatternScan::proceed(const TermColumn& column, bool may_pause, QueryBudget&
     };
     std::string_view viable;
     int passed = 0;
-    column.visit_from(std::string(next_), [&](std::string_view term, TermNumber number) {
+    terms(std::string(next_), [&](std::string_view term, TermNumber number) {
       if (term < viable) return ++passed < kTermsPerSearch || stop_before(viable);
       if (!term.starts_with(prefix_)) return false;
       if (must_stop()) return stop_before(term);
       passed = 0;
-      if (matches(term, budget)) visit(number);
+      if (matches(term, budget)) visit(term, number);
       if (fuzzy_ != nullptr) viable = fuzzy_->next_viable();
       budget.spend();
       return true;

@@ -14,12 +14,18 @@ namespace kvorum::search {
 
 class PatternScan {
  public:
+  // As TermColumn::visit_from().
+  using SortedTerms = absl::FunctionRef<void(std::string_view first, TermColumn::VisitTerm)>;
+
   // REQUIRES: the pattern is_expanded(), and outlives this.
   explicit PatternScan(const TermPattern& pattern);
   ~PatternScan();
 
   [[nodiscard]] bool matches(std::string_view term, QueryBudget& budget);
-  // Goes on through the column's dictionary, and visits the terms that match. False: it has paused.
+  // Goes on through the terms, and visits those that match. False: it has paused.
+  bool proceed(SortedTerms terms, bool may_pause, QueryBudget& budget,
+               absl::FunctionRef<void(std::string_view, TermNumber)> visit);
+  // The same for the dictionary of a column.
   bool proceed(const TermColumn& column, bool may_pause, QueryBudget& budget,
                absl::FunctionRef<void(TermNumber)> visit);
 

@@ -1,5 +1,7 @@
 #include "storage/search/token_reader.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
@@ -23,19 +25,24 @@ void TokenReader::expect(std::string_view symbol) {
   if (!accept(symbol)) fail_at(peek());
 }
 
-std::string_view TokenReader::value_of(const Token& token) {
+std::string_view TokenReader::value_of(const Token& token, size_t most_bytes) {
   if (token.kind != Token::Kind::kParameter) return token.contents();
   const auto found = options.parameters.find(token.contents());
   if (is_first_dialect()) {
     fail_at(token, "Syntax error: parameters need DIALECT 2,");
   } else if (found == options.parameters.end()) {
     fail(base::concat("No such parameter `", excerpt(token.contents()), "`"));
-  } else if ((parameter_bytes_ += found->second.size()) > kMaxQueryBytes) {
+  } else if ((parameter_bytes_ += std::min(found->second.size(), most_bytes)) > kMaxQueryBytes) {
     fail("ERR the parameters in a query's words and tags are limited to 1 MiB");
   } else {
-    return found->second;
+    return found->second.substr(0, most_bytes);
   }
   return {};
+}
+
+void TokenReader::count_synonyms(size_t words) {
+  if ((synonyms_ += words) > kMaxQueryTokens)
+    fail(base::concat("ERR the words of a query may have at most ", kMaxQueryTokens, " synonyms"));
 }
 
 double TokenReader::take_number() {

@@ -1,8 +1,9 @@
-// What the two halves of the query parser share: the tokens, the parameters, and the first error.
+// What the parts of the query parser share: the tokens, the parameters, and the first error.
 // After an error only the end is left, so every loop stops. Pure.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "storage/search/definition.h"
 #include "storage/search/query.h"
 #include "storage/search/query_tokens.h"
+#include "storage/search/synonyms.h"
 
 namespace kvorum::search {
 
@@ -25,6 +27,7 @@ struct QueryOptions {
   bool keeps_stop_words = false;
   TextFields text_fields = kAllTextFields;  // for words without a field
   Nearness nearness;                        // of intersections that name none
+  Synonyms synonyms;
 };
 
 class TokenReader {
@@ -45,7 +48,10 @@ class TokenReader {
   void expect(std::string_view symbol);
 
   // The value of a parameter; of another token its contents.
-  std::string_view value_of(const Token& token);
+  // Of a parameter, only the first `most_bytes` count.
+  std::string_view value_of(const Token& token, size_t most_bytes = SIZE_MAX);
+  // Fails if the query has too many synonyms with these.
+  void count_synonyms(size_t words);
   // Takes a number, or a parameter that has one.
   double take_number();
   // The field that the token names. Null if the index has no such field of this type. That is an
@@ -64,7 +70,7 @@ class TokenReader {
   const std::string_view query_;
   const std::vector<Token> tokens_;
   size_t next_ = 0;
-  size_t parameter_bytes_ = 0;
+  size_t parameter_bytes_ = 0, synonyms_ = 0;
   absl::Status status_;
 };
 

@@ -16,15 +16,6 @@ namespace {
 
 constexpr size_t kLongestLetter = 4;
 
-// The code point is -1 for a byte that begins no letter.
-std::pair<utf8proc_int32_t, size_t> decode_letter(std::string_view text) {
-  utf8proc_int32_t letter = -1;
-  const utf8proc_ssize_t bytes = utf8proc_iterate(
-      reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-      static_cast<utf8proc_ssize_t>(std::min(text.size(), kLongestLetter)), &letter);
-  return bytes > 0 ? std::pair(letter, static_cast<size_t>(bytes)) : std::pair(-1, size_t{1});
-}
-
 void append_letter(utf8proc_int32_t letter, std::string& out) {
   std::array<utf8proc_uint8_t, kLongestLetter> encoded{};
   out.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(letter, encoded.data()));
@@ -75,8 +66,19 @@ std::string to_lower(std::string_view text) {
   return lower;
 }
 
-size_t first_letter_bytes(std::string_view text) {
-  return static_cast<unsigned char>(text.front()) < 0x80 ? 1 : decode_letter(text).second;
+size_t start_of_letter(std::string_view text, size_t at) {
+  for (size_t back = 1; back < kLongestLetter && back <= at; ++back) {
+    if (first_letter_bytes(text.substr(at - back)) > back) return at - back;
+  }
+  return at;
+}
+
+DecodedLetter decode_letter(std::string_view text) {
+  utf8proc_int32_t letter = -1;
+  const utf8proc_ssize_t bytes = utf8proc_iterate(
+      reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+      static_cast<utf8proc_ssize_t>(std::min(text.size(), kLongestLetter)), &letter);
+  return bytes > 0 ? DecodedLetter{letter, static_cast<size_t>(bytes)} : DecodedLetter();
 }
 
 }  // namespace kvorum::search

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/long_work.h"
+#include "storage/search/folding.h"
 #include "storage/search/unicode.h"
 
 namespace kvorum::search {
@@ -41,8 +42,15 @@ bool begins_with_escape(std::string_view text) {
 
 StopWords::StopWords(std::span<const std::string> words) {
   for (const std::string& word : words) {
-    longest_ = std::max(longest_, words_.insert(to_lower(word)).first->size());
+    longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(),
+                         folded_.insert(fold_words(word)).first->size()});
   }
+}
+
+// The stop word "für" also stops "fur", but "the" does not stop the French "thé".
+bool StopWords::has_folded(std::string_view word, std::string_view source) const {
+  return folded_.contains(word) && (base::equal_ignoring_case(word, source) ||
+                                    words_.contains(to_lower(source)) || to_lower(source) == word);
 }
 
 StopWords StopWords::of_english() {
@@ -62,9 +70,12 @@ std::string without_escapes(std::string_view text) {
   return plain;
 }
 
-void for_each_word(std::string_view text, VisitText visit) {
+void for_each_word(std::string_view text, Cutting cutting, VisitWord visit) {
+  if (cutting == Cutting::kFolded) return for_each_folded_word(text, visit);
   std::string word;
+  const char* begin = nullptr;
   for (base::LongLoop loop; !text.empty(); loop.step()) {
+    if (word.empty()) begin = text.data();
     const auto run = static_cast<size_t>(std::ranges::find_if_not(text, is_in_word) - text.begin());
     word += text.substr(0, run);
     text.remove_prefix(run);
@@ -73,10 +84,11 @@ void for_each_word(std::string_view text, VisitText visit) {
       text.remove_prefix(2);
       if (!text.empty()) continue;
     }
+    const std::string_view source(begin, text.data());
     if (!text.empty()) text.remove_prefix(1);
     if (word.empty()) continue;
     make_lower(word);
-    visit(word);
+    visit(word, source);
     word.clear();
   }
 }

@@ -1,6 +1,7 @@
 // Cuts text into words, and lists into tags. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,28 +13,44 @@
 
 namespace kvorum::search {
 
+// How a text field makes words of its text.
+enum class Cutting : uint8_t {
+  // ASCII punctuation but "_", blanks and control characters separate words. A backslash keeps
+  // punctuation or a blank in the word.
+  kPlain,
+  // FOLD: all but letters, digits and marks separates words, and accents are dropped (folding.h).
+  kFolded,
+};
+
 // Words that are too common to be indexed.
 class StopWords {
  public:
   explicit StopWords(std::span<const std::string> words);
   [[nodiscard]] static StopWords of_english();
 
-  // REQUIRES: the word is in lower case.
-  [[nodiscard]] bool has(std::string_view word) const {
-    return word.size() <= longest_ && words_.contains(word);
+  // `word` and `source`: as for_each_word() gives them.
+  [[nodiscard]] bool has(std::string_view word, std::string_view source, Cutting cutting) const {
+    return word.size() <= longest_ &&
+           (cutting == Cutting::kPlain ? words_.contains(word) : has_folded(word, source));
   }
 
  private:
-  absl::flat_hash_set<std::string, base::TextHash, std::equal_to<>> words_;
+  using Set = absl::flat_hash_set<std::string, base::TextHash, std::equal_to<>>;
+
+  [[nodiscard]] bool has_folded(std::string_view word, std::string_view source) const;
+
+  Set words_, folded_;
   size_t longest_ = 0;
 };
 
 // Each view is valid until its call returns.
 using VisitText = absl::FunctionRef<void(std::string_view)>;
 
-// In lower case. ASCII punctuation but "_", blanks and control characters separate words. A
-// backslash keeps punctuation or a blank in the word.
-void for_each_word(std::string_view text, VisitText visit);
+// `word` is in lower case, and valid until the call returns. `source`: the part of the text that it
+// was made of. Sources come in their order. Several words can have the same, as "½" gives two.
+using VisitWord = absl::FunctionRef<void(std::string_view word, std::string_view source)>;
+
+void for_each_word(std::string_view text, Cutting cutting, VisitWord visit);
 // The parts between the separators, without blanks at their ends. Empty ones too.
 void for_each_tag(std::string_view text, std::optional<char> separator, VisitText visit);
 

@@ -2,8 +2,8 @@
 // bytes, and finds each key at most once. Removing the keys leaves no row.
 //
 // Input: lines. The first has the arguments of FT.CREATE after the name, the second is a query, the
-// third has its options, for FT.SEARCH and FT.AGGREGATE. Each further one is a document, and a hash
-// of its words.
+// third has its options, for each command that takes them. Each further one is a document, and a
+// hash of its words.
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -16,8 +16,10 @@
 #include "storage/json/text.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/aggregate/pipeline.h"
+#include "storage/search/explanation.h"
 #include "storage/search/request.h"
 #include "storage/search/search.h"
+#include "storage/search/spell_check.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::search {
@@ -53,6 +55,7 @@ QueryBudget::Check short_patience() {
 void check_fuzzed_query(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
   const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
   if (!request.ok()) return;
+  CHECK(explain(*request, index.definition()).value_or("\n").ends_with('\n'));
   QueryBudget budget(short_patience());
   Search search(*request, request->selection, index, keyspace, budget);
   std::set<std::string_view> keys;
@@ -70,6 +73,25 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
   Pipeline pipeline(*plan, search, budget, 1);
   while (pipeline.advance() == Pull::kItem)
     pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });
+}
+
+void run_fuzzed_spell_check(Arguments arguments, const Index& index) {
+  const absl::StatusOr<SpellingRequest> request = parse_spelling(arguments, index);
+  if (!request.ok()) return;
+  QueryBudget budget(short_patience());
+  SpellCheck(*request, index, {}, 1, budget)
+      .proceed([&](std::string_view, std::span<const SpellCheck::Correction> corrections) {
+        for (const auto& [word, score] : corrections)
+          CHECK(index.words().find(word).has_value() && score > 0 && score <= 1);
+      });
+}
+
+// No text is an error in a search box.
+void check_typed_text(std::string_view text, Index& index, const storage::Keyspace& keyspace) {
+  const std::string_view arguments[] = {
+      "$q=>{$text: true; $typos: true}", "PARAMS", "2", "q", text, "DIALECT", "2"};
+  CHECK(parse_request(arguments, index.definition()).ok());
+  check_fuzzed_query(arguments, index, keyspace);
 }
 
 void fuzz_search(std::string_view input) {
@@ -91,6 +113,8 @@ void fuzz_search(std::string_view input) {
   arguments.insert(arguments.begin(), lines[1]);
   check_fuzzed_query(arguments, index, keyspace);
   run_fuzzed_aggregate(arguments, index, keyspace);
+  run_fuzzed_spell_check(arguments, index);
+  check_typed_text(lines[1], index, keyspace);
   for (const std::string_view key : keys) index.update(key, nullptr, maker);
   CHECK(index.row_count() == 0 && index.words().term_count() == 0 && index.total_length() == 0);
 }

@@ -200,7 +200,7 @@ PACKAGES = [
     (r"re2/", ["storage/json/patterns.cc"]),
     (r"hnswlib/", ["storage/search/vectors/vector_graph.cc", "tests/benchmarks/"]),
     (r"libstemmer\.h$", ["storage/search/stemmer.cc"]),
-    (r"utf8proc\.h$", ["storage/search/unicode.cc"]),
+    (r"utf8proc\.h$", ["storage/search/folding.cc", "storage/search/unicode.cc"]),
     (r"tao/", ["storage/search/query_tokens.cc"]),
     (r"isa-l", ["storage/"]),
     (r"zstd\.h$", ["storage/disk/compressed_file.cc"]),

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "resp/index_info.h"
 
@@ -32,6 +33,16 @@ resp::Reply ask_for_index_info(Server& server, const std::string& name) {
   return {};
 }
 
+// A server without FT.SYNDUMP has none.
+void add_synonyms_as_traits(Server& server, const std::string& index, TextsByName& traits) {
+  const resp::Reply pairs = server.ask_unchecked({"FT.SYNDUMP", index});
+  for (size_t i = 0; i + 1 < pairs.elements.size(); i += 2) {
+    std::set<std::string> groups;
+    for (const resp::Reply& group : pairs.elements[i + 1].elements) groups.insert(group.text);
+    traits["synonym " + pairs.elements[i].text] = "groups " + absl::StrJoin(groups, " ");
+  }
+}
+
 IndexesOfServer read_indexes_of(Server& server) {
   IndexesOfServer found;
   const resp::Reply list = server.ask_unchecked({"FT._LIST"});
@@ -41,6 +52,7 @@ IndexesOfServer read_indexes_of(Server& server) {
     const resp::Reply info = ask_for_index_info(server, name.text);
     if (info.type == resp::Reply::Type::kNull) continue;
     found.traits[name.text] = resp::read_index_info(info).traits;
+    add_synonyms_as_traits(server, name.text, found.traits[name.text]);
     const resp::Reply aliases = server.ask_unchecked({"FT.ALIASLIST", name.text});
     for (const resp::Reply& alias : aliases.elements) found.aliases.insert(alias.text);
   }
@@ -68,7 +80,7 @@ std::string first_different_trait(TextsByName at_source, TextsByName in_copy) {
 IndexComparison compare_indexes(Server& source, Server& copy) {
   IndexComparison result;
   const IndexesOfServer at_source = read_indexes_of(source), in_copy = read_indexes_of(copy);
-  // Only the copy knows of synonyms and the like: no command lists them at every source.
+  // Only the copy knows of TEMPORARY and the like, which FT.INFO does not show.
   const std::string obstacles = copy.info("replication")["source_search_obstacles"];
   if (!obstacles.empty()) result.differences["search"] = obstacles;
   if (!at_source.refusal.empty() || !in_copy.refusal.empty()) {

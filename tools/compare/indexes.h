@@ -1,4 +1,4 @@
-// Compares the search indexes and aliases of two servers. One thread.
+// Compares the search indexes, their synonyms and their aliases at two servers. One thread.
 #pragma once
 
 #include <map>

@@ -1,6 +1,7 @@
 #include "tools/recover/recover_indexes.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,22 @@ KeyOutcome outcome_of_definition(const resp::Reply& reply, bool dry_run) {
   return reply.text.contains("already exists") ? KeyOutcome::kExists : KeyOutcome::kFailed;
 }
 
+// Returns the first refusal; empty: there is none.
+absl::StatusOr<std::string> recover_synonyms(const PastIndex& index, ClusterClient& cluster) {
+  std::map<std::string_view, KeyRequest> by_group;
+  index.synonyms.visit([&](std::string_view word, std::string_view group) {
+    std::vector<std::string_view>& words = by_group[group].words;
+    if (words.empty()) words = {"FT.SYNUPDATE", index.name, group, "SKIPINITIALSCAN"};
+    words.push_back(word);
+  });
+  for (auto& [group, request] : by_group) {
+    if (absl::Status status = cluster.send(storage::kIndexedDatabase, {&request}); !status.ok())
+      return status;
+    if (request.reply.has_value() && has_error(*request.reply)) return request.reply->text;
+  }
+  return std::string();
+}
+
 }  // namespace
 
 std::vector<PastIndex> choose_indexes(const storage::Keyspace& keyspace, const KeyFilter& filter,
@@ -48,7 +65,8 @@ std::vector<PastIndex> choose_indexes(const storage::Keyspace& keyspace, const K
     if (const auto index = search::decode_alias(row.value)) {
       aliases.emplace_back(row.name, *index);
     } else if (is_wanted_index(row, filter, keys)) {
-      chosen.push_back({.name = row.name, .definition = row.value});
+      chosen.push_back(
+          {.name = row.name, .definition = row.value, .synonyms = {keyspace, row.name}});
     }
   }
   std::ranges::sort(chosen, {}, &PastIndex::name);
@@ -93,6 +111,14 @@ absl::Status recover_indexes(const std::vector<PastIndex>& indexes, bool dry_run
     const absl::StatusOr<KeyOutcome> outcome = define(RecoveredKey::Kind::kIndex, create);
     if (!outcome.ok()) return outcome.status();
     if (*outcome == KeyOutcome::kExists) continue;  // it may be another index of the same name
+    if (*outcome == KeyOutcome::kCreated && !dry_run) {
+      const absl::StatusOr<std::string> refusal = recover_synonyms(index, cluster);
+      if (!refusal.ok()) return refusal.status();
+      if (!refusal->empty()) {
+        show({0, index.name, KeyOutcome::kFailed, *refusal, RecoveredKey::Kind::kIndex});
+        ++counts.failed_definitions;
+      }
+    }
     for (const std::string_view alias : index.aliases) {
       const auto added = define(RecoveredKey::Kind::kAlias, {"FT.ALIASADD", alias, index.name});
       if (!added.ok()) return added.status();

@@ -9,6 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/search/synonyms.h"
 #include "tools/recover/recover.h"
 
 namespace kvorum::tools {
@@ -17,6 +18,7 @@ namespace kvorum::tools {
 struct PastIndex {
   std::string_view name, definition;
   std::vector<std::string_view> aliases = {};
+  search::Synonyms synonyms = {};
 };
 
 // The indexes that cover one of `keys`, or whose prefix matches `filter`, as they may be empty.

@@ -19,8 +19,9 @@ void flush(CommandContext& context, int database) {
   if (!has_valid_flush_mode(context.arguments, 1)) return context.reply.error(kSyntaxError);
   context.keys.change(Effect{.kind = EffectKind::kFlush, .database = database});
   // As in Redis, the search indexes go too.
-  if (database == storage::kIndexedDatabase || database == storage::kAllDatabases)
-    delete_system_key(context.keys, storage::kIndexesKey);
+  if (database == storage::kIndexedDatabase || database == storage::kAllDatabases) {
+    for (const std::string_view key : storage::kSearchKeys) delete_system_key(context.keys, key);
+  }
   context.reply.ok();
 }
 

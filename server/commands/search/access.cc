@@ -11,6 +11,7 @@
 #include "server/engine/node.h"
 #include "server/engine/search/index_readiness.h"
 #include "server/engine/search/index_upkeep.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"
 
@@ -33,6 +34,15 @@ std::vector<std::string> due_keys_of(CommandContext& context, const search::Inde
   return keys;
 }
 
+NamedIndex* find_readable_index(CommandContext& context) {
+  NamedIndex* const named = find_index(context);
+  if (named == nullptr) {  // LangGraph looks for these words in lower case
+    context.reply.error(base::concat(search::excerpt(context.arguments[1]), ": no such index"));
+    return nullptr;
+  }
+  return check_index_rights(context, named->definition, kReadsKey) ? named : nullptr;
+}
+
 }  // namespace
 
 NamedIndex* find_index(CommandContext& context, size_t argument) {
@@ -41,17 +51,25 @@ NamedIndex* find_index(CommandContext& context, size_t argument) {
 }
 
 NamedIndex* open_for_query(CommandContext& context) {
-  NamedIndex* const named = find_index(context);
-  if (named == nullptr) {  // LangGraph looks for these words in lower case
-    context.reply.error(base::concat(search::excerpt(context.arguments[1]), ": no such index"));
-    return nullptr;
-  }
-  if (!check_index_rights(context, named->definition, kReadsKey) ||
-      !check_index_stage(context, *named)) {
-    return nullptr;
-  }
+  NamedIndex* const named = find_readable_index(context);
+  if (named == nullptr || !check_index_stage(context, *named)) return nullptr;
   ++named->uses;
   return named;
+}
+
+const NamedIndex* open_definition(CommandContext& context) {
+  const NamedIndex* const named = find_readable_index(context);
+  return named != nullptr && check_index_definition(context, *named) ? named : nullptr;
+}
+
+search::QueryDefaults defaults_for(CommandContext& context, const NamedIndex& named) {
+  return context.node.index_upkeep().defaults_for(named);
+}
+
+bool check_format_version(CommandContext& context, std::string_view feature) {
+  return context.node.cluster_status().version >= storage::kSearchOptionsVersion ||
+         fail_with(context, base::concat("ERR ", feature, " needs format version ",
+                                         storage::kSearchOptionsVersion, ": see MEMBER UPGRADE"));
 }
 
 bool check_index_rights(CommandContext& context,
@@ -80,7 +98,7 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named) {
   if (!check_index_definition(context, named)) return false;
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
-  if (can_answer(named, context.command, context.arguments, context.node.options().values()))
+  if (can_answer(named, context.command, context.arguments, defaults_for(context, named)))
     return true;
   // Clients retry after -LOADING, but a script or transaction may have written already.
   const std::string_view code = context.session.inside.any() ? "ERR" : "LOADING";

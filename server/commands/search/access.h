@@ -7,17 +7,27 @@
 #include "server/engine/access/selector.h"
 #include "server/engine/command/command.h"
 #include "storage/search/indexes.h"
+#include "storage/search/query_defaults.h"
 
 namespace kvorum::server {
 
 // The answer of one shard would look complete.
 inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no search indexes";
+inline constexpr std::string_view kNoIndexesInRegions = "ERR regions have no search indexes";
 
 // The index that this argument names, perhaps by an alias; null if there is none.
 [[nodiscard]] search::NamedIndex* find_index(CommandContext& context, size_t argument = 1);
 // The index of argument 1, if it is ready and the user may read it. Else null, after an error.
 [[nodiscard]] search::NamedIndex* open_for_query(CommandContext& context);
 
+// The index of argument 1, if the user may read it. It need not be built. Else null, after an
+// error.
+[[nodiscard]] const search::NamedIndex* open_definition(CommandContext& context);
+[[nodiscard]] search::QueryDefaults defaults_for(CommandContext& context,
+                                                 const search::NamedIndex& named);
+
+// Fails while the cluster's format is older than this feature.
+[[nodiscard]] bool check_format_version(CommandContext& context, std::string_view feature);
 // The user needs these rights for all of the index's prefixes. If those are unknown, for all keys.
 [[nodiscard]] bool check_index_rights(CommandContext& context,
                                       const absl::StatusOr<search::Definition>& definition,

@@ -7,8 +7,8 @@
 #include "server/commands/search/query_job.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/search/command_queries.h"
 #include "server/engine/search/index_upkeep.h"
-#include "server/engine/search/query_defaults.h"
 #include "server/engine/stats/call_report.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/errors.h"
@@ -37,11 +37,11 @@ std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
  public:
   AggregateJob(CommandContext& context, search::Index& index, search::AggregatePlan plan)
-      : QueryJob(context.node, plan.request.timeout_ms),
+      : QueryJob(context, plan.request.timeout_ms),
         searches_(context.node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
         search_(plan_.request, search::selection_for(plan_), index, context.node.keyspace(),
-                budget_, take_over_patterns(context.session)),
+                budget_, take_over_patterns(context.session), profile()),
         pipeline_(plan_, search_, budget_, task_.host.random()),
         wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {}
 
@@ -155,12 +155,14 @@ std::optional<uint64_t> find_cursor(CommandContext& context, std::string_view er
 void ft_aggregate_command(CommandContext& context) {
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return;
-  auto plan = search::parse_aggregate(context.arguments.subspan(2), *named->definition,
-                                      query_defaults(context.node.options().values()));
+  auto plan = search::parse_aggregate(query_call_of(context.command, context.arguments)->arguments,
+                                      *named->definition, defaults_for(context, *named));
   if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
   named->used_dialects |= 1U << plan->request.dialect;
   LongSearches& searches = context.node.index_upkeep().long_searches();
   const bool with_cursor = plan->with_cursor;
+  if (with_cursor && context.command.name == "ft.profile")
+    return context.reply.error("FT.PROFILE does not support cursor");
   if (with_cursor && searches.count_cursors(named->name) >= search::kMaxCursors) {
     return context.reply.error(base::concat("INDEX_CURSOR_LIMIT of ", search::kMaxCursors,
                                             " has been reached for an index"));

@@ -120,7 +120,7 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
   for (auto place = fields.begin(); !place.at_end(); place.next(), loop.step()) {
     const storage::Row row = place.row();
     if (has_first && row.name == columns_.front().name) continue;
-    if (definition_.score_field.has_value() && row.name == definition_.score_field->name) continue;
+    if (definition_.hides(row.name)) continue;
     reply.bulk(row.name);
     reply.bulk(row.value);
     ++pairs;

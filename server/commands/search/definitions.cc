@@ -1,4 +1,4 @@
-// Commands that create, alter, drop and list indexes. They change only storage::kIndexesKey, which
+// Commands that create, alter, drop and list indexes. They change storage::kIndexesKey, which
 // each node's indexes then follow.
 #include <string>
 #include <tuple>
@@ -12,7 +12,6 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
@@ -24,17 +23,23 @@ std::string obstacle_to_indexes(CommandContext& context) {
   Node& node = context.node;
   if (context.session.database != storage::kIndexedDatabase)
     return "Cannot create index on db != 0";
-  if (node.region_status().active) return "ERR regions have no search indexes";
+  if (node.region_status().active) return std::string(kNoIndexesInRegions);
   if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
   return {};
 }
 
-bool check_field_names(CommandContext& context, const search::Definition& definition) {
-  return !definition.has_field_named_like_option ||
-         context.node.cluster_status().version >= storage::kFieldNamesVersion ||
-         fail_with(context,
-                   "ERR a field that is named like an option needs format version 17: see MEMBER "
-                   "UPGRADE");
+bool check_features(CommandContext& context, const search::Definition& definition) {
+  return definition.new_feature.empty() || check_format_version(context, definition.new_feature);
+}
+
+void store_definition(CommandContext& context, std::string_view name, resp::Arguments arguments,
+                      const search::Definition& definition) {
+  const std::string stored = search::encode_definition(arguments);
+  put_system_field(context, storage::kIndexesKey, name, stored);
+  if (!definition.skips_initial_scan || definition.least_stamp != storage::Hlc{0}) return;
+  // The record has its stamp only now.
+  const storage::Hlc stamp = context.node.log().builder().stamp().hlc;
+  put_system_field(context, storage::kIndexesKey, name, search::with_least_stamp(stored, stamp));
 }
 
 }  // namespace
@@ -52,23 +57,23 @@ void ft_create_command(CommandContext& context) {
   const absl::StatusOr<search::Definition> definition = search::parse_definition(name, arguments);
   if (!definition.ok()) return context.reply.error(base::view(definition.status().message()));
   if (!check_index_rights(context, definition, kReadsKey)) return;
-  if (!check_field_names(context, *definition)) return;
+  if (!check_features(context, *definition)) return;
   if (context.node.index_upkeep().indexes().all().size() >= search::kMaxIndexes)
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
-  put_system_field(context, storage::kIndexesKey, name, search::encode_definition(arguments));
+  store_definition(context, name, arguments, *definition);
   // So an index of few keys is ready with the reply. An import has no use for it.
   if (!context.node.clock().replays()) std::ignore = find_index(context);
   context.reply.ok();
 }
 
-// FT.ALTER index SCHEMA ADD field ...
+// FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD field ...
 void ft_alter_command(CommandContext& context) {
   const search::NamedIndex* const named = find_index(context);
   if (named == nullptr) return context.reply.error("Unknown index name");
   if (!check_index_rights(context, named->definition, kReadsKey)) return;
   search::ArgumentReader in(context.arguments.subspan(2));
-  if (in.accept("SKIPINITIALSCAN")) in.fail(search::not_supported("SKIPINITIALSCAN"));
+  in.accept("SKIPINITIALSCAN");  // a rebuild would read the new fields of all keys anyway
   if (!in.accept("SCHEMA")) in.fail("ALTER must be followed by SCHEMA");
   if (!in.accept("ADD")) in.fail("Unknown action passed to ALTER SCHEMA");
   if (in.left() == 0) in.fail("No fields provided");
@@ -76,7 +81,7 @@ void ft_alter_command(CommandContext& context) {
   const absl::StatusOr<std::string> altered =
       search::with_more_fields(named->name, named->stored, context.arguments.last(in.left()));
   if (altered.ok()) {
-    if (!check_field_names(context, *search::decode_definition(named->name, *altered))) return;
+    if (!check_features(context, *search::decode_definition(named->name, *altered))) return;
     put_system_field(context, storage::kIndexesKey, named->name, *altered);
     if (!context.node.clock().replays()) std::ignore = find_index(context);
   } else if (context.command.name == "ft.alter" ||
@@ -111,6 +116,8 @@ void ft_dropindex_command(CommandContext& context) {
     delete_indexed_keys(context, *named);
     if (context.keys.refused()) return context.reply.error(kNoRoomToWork);
   }
+  const search::WordLists::Range synonyms = defaults_for(context, *named).synonyms.range();
+  take_system_members(context.keys, storage::kSynonymsKey, synonyms.rank, synonyms.count);
   std::vector<std::string> names = {named->name};
   for (const auto& [alias, index] : context.node.index_upkeep().indexes().aliases()) {
     if (index == named->name) names.push_back(alias);

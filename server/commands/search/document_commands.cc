@@ -17,6 +17,7 @@
 #include "server/engine/arguments.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/argument_reader.h"
+#include "storage/search/covered_keys.h"
 #include "storage/search/errors.h"
 #include "storage/search/numbers.h"
 
@@ -59,7 +60,7 @@ bool read_added_document(CommandContext& context, const search::Definition& defi
     } else if (in.accept("NOCREATE")) {
       document.must_exist = true;
     } else if (in.accept("LANGUAGE")) {
-      if (!is_word(in.take("LANGUAGE"), definition.language))
+      if (search::find_language(in.take("LANGUAGE")) != definition.language)
         in.fail(search::not_supported("a LANGUAGE other than the index's"));
     } else if (const std::string_view absent = in.accept_any("PAYLOAD IF"); !absent.empty()) {
       in.fail(search::not_supported(absent));
@@ -86,25 +87,34 @@ bool give_index_score_field(CommandContext& context, const search::NamedIndex& n
   return true;
 }
 
+// REQUIRES: the key has one of the prefixes.
+bool is_covered(CommandContext& context, const search::Definition& definition,
+                const storage::Entry* entry) {
+  return entry != nullptr &&
+         search::CoveredKeys(definition).has({*entry, context.keys.keyspace().hash_seed()});
+}
+
 // False: the reply has no more room.
 bool reply_indexed_hash(CommandContext& context, const search::Definition& definition,
                         std::string_view key, LongReply& room) {
   if (!room.make_room()) return false;
   const storage::Entry* const entry =
       definition.has_prefix_of(key) ? context.keys.lookup_whole(key, Lookup::kRead) : nullptr;
-  if (entry == nullptr || entry->type() != definition.type) {
+  if (!is_covered(context, definition, entry)) {
     context.reply.null();
     return true;
   }
   const storage::Elements fields =
       elements_of(context, definition.is_on_json() ? nullptr : entry, storage::ValueType::kHash);
-  const std::optional<search::Field>& score = definition.score_field;
-  const bool has_score = score.has_value() && !fields.find(score->name).at_end();
-  context.reply.array(2 * (has_score ? fields.size() - 1 : fields.size()));
+  size_t shown = 0;
+  base::LongLoop loop;
+  for (auto place = fields.begin(); !place.at_end(); place.next(), loop.step())
+    shown += definition.hides(place.row().name) ? 0 : 1;
+  context.reply.array(2 * shown);
   for (auto place = fields.begin(); !place.at_end(); place.next()) {
     if (!room.make_room()) return false;
     const storage::Row field = place.row();
-    if (has_score && field.name == score->name) continue;
+    if (definition.hides(field.name)) continue;
     context.reply.bulk(field.name);
     field.value.empty() ? context.reply.null() : context.reply.bulk(field.value);
   }
@@ -155,9 +165,8 @@ void ft_del_command(CommandContext& context) {
   if (named == nullptr) return;
   const search::Definition& definition = *named->definition;
   const std::string_view key = context.arguments[2];
-  const storage::Entry* const entry = context.keys.lookup(key, Lookup::kWrite);
-  const bool exists =
-      entry != nullptr && entry->type() == definition.type && definition.has_prefix_of(key);
+  const storage::Entry* const entry = context.keys.lookup_whole(key, Lookup::kWrite);
+  const bool exists = definition.has_prefix_of(key) && is_covered(context, definition, entry);
   if (exists) delete_key(context, key);
   context.reply.integer(exists ? 1 : 0);
 }

@@ -26,6 +26,10 @@ void ft_add_command(CommandContext& context);
 void ft_del_command(CommandContext& context);
 void ft_get_command(CommandContext& context);
 
+// explain.cc
+void ft_explain_command(CommandContext& context);
+void ft_profile_command(CommandContext& context);
+
 // info.cc
 void ft_info_command(CommandContext& context);
 
@@ -35,6 +39,16 @@ void ft_config_set_command(CommandContext& context);
 
 // search.cc
 void ft_search_command(CommandContext& context);
+
+// spelling.cc
+void ft_dictadd_command(CommandContext& context);
+void ft_dictdel_command(CommandContext& context);
+void ft_dictdump_command(CommandContext& context);
+void ft_spellcheck_command(CommandContext& context);
+
+// synonyms.cc
+void ft_syndump_command(CommandContext& context);
+void ft_synupdate_command(CommandContext& context);
 
 // tag_values.cc
 void ft_tagvals_command(CommandContext& context);

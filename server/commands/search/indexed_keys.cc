@@ -79,12 +79,14 @@ bool visit_keys_in_index(CommandContext& context, const search::NamedIndex& name
   return false;
 }
 
-// Visits the keys of the index's type and prefixes. `visit` may delete its key.
+// Visits the keys that the index covers. `visit` may delete its key.
 void visit_keys_of_index(CommandContext& context, const search::NamedIndex& named,
                          KeyVisitor visit) {
   if (visit_keys_in_index(context, named, visit)) return;
   constexpr size_t kKeysPerStep = 16;
   const search::Definition& definition = *named.definition;
+  const search::CoveredKeys covered(definition);
+  const uint64_t hash_seed = context.keys.keyspace().hash_seed();
   base::LongLoop loop;
   std::vector<std::string> keys;
   uint64_t cursor = 0;
@@ -93,7 +95,7 @@ void visit_keys_of_index(CommandContext& context, const search::NamedIndex& name
     cursor = context.keys.keyspace().scan(
         storage::kIndexedDatabase, cursor, kKeysPerStep, [&](const storage::Entry& entry) {
           loop.step_over(entry.key().size());
-          if (entry.type() == definition.type && definition.has_prefix_of(entry.key()))
+          if (definition.has_prefix_of(entry.key()) && covered.has({entry, hash_seed}))
             keys.emplace_back(entry.key());
         });
     for (const std::string& key : keys) visit(key);

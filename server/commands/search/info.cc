@@ -6,6 +6,7 @@
 
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/commands/search/reply_map.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
 #include "storage/search/limits.h"
@@ -17,46 +18,15 @@ using search::Field;
 using search::FieldType;
 using search::NamedIndex;
 
-// Writes a map, and counts its pairs.
-class InfoMap {
- public:
-  explicit InfoMap(resp::ReplyWriter& reply) : reply_(reply), mark_(reply.begin_map()) {}
-  ~InfoMap() { reply_.end_map(mark_, pairs_); }
-  InfoMap(const InfoMap&) = delete;
-  InfoMap& operator=(const InfoMap&) = delete;
-
-  // The caller writes the value.
-  resp::ReplyWriter& add(std::string_view name) {
-    ++pairs_;
-    reply_.simple_string(name);
-    return reply_;
-  }
-  void text(std::string_view name, std::string_view value) { reply_index_text(add(name), value); }
-  void count(std::string_view name, uint64_t value) {
-    add(name).integer(static_cast<int64_t>(value));
-  }
-  void real(std::string_view name, double value) { add(name).real(value); }
-  // `names` have blanks between them.
-  void zeros(std::string_view names) {
-    for (const std::string_view name : base::split(names, " ")) real(name, 0);
-  }
-  template <class Texts>
-  void list(std::string_view name, const Texts& texts) {
-    add(name).array(texts.size());
-    for (const auto& each : texts) reply_index_text(reply_, each);
-  }
-
- private:
-  resp::ReplyWriter& reply_;
-  const size_t mark_;
-  size_t pairs_ = 0;
-};
-
 void reply_definition(resp::ReplyWriter& reply, const search::Definition& definition) {
-  InfoMap map(reply);
+  ReplyMap map(reply);
   map.text("key_type", definition.is_on_json() ? "JSON" : "HASH");
   map.list("prefixes", definition.prefixes);
-  if (definition.language != "english") map.text("default_language", definition.language);
+  if (definition.filter.has_value()) map.text("filter", *definition.filter);
+  if (definition.language != search::Language::kEnglish)
+    map.text("default_language", name_of(definition.language));
+  if (definition.language_field.has_value())
+    map.text("language_field", definition.language_field->name);
   if (definition.score != 0) map.real("default_score", definition.score);
   if (definition.score_field.has_value()) map.text("score_field", definition.score_field->name);
   map.text("indexes_all", "false");
@@ -82,6 +52,7 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
                                      {field.sortable, "SORTABLE"},
                                      {field.sorts_as_written, "UNF"},
                                      {field.no_stem, "NOSTEM"},
+                                     {field.cutting == search::Cutting::kFolded, "FOLD"},
                                      {field.no_index, "NOINDEX"},
                                      {field.with_suffix_trie, "WITHSUFFIXTRIE"},
                                      {field.index_empty, "INDEXEMPTY"},
@@ -112,7 +83,7 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
   for (const std::string_view flag : flags) reply.simple_string(flag);
 }
 
-void add_sizes(InfoMap& map, const search::Index& index) {
+void add_sizes(ReplyMap& map, const search::Index& index) {
   constexpr double kMegabyte = 1 << 20;
   const auto all_bytes = static_cast<double>(index.memory_bytes());
   const auto extract_bytes = static_cast<double>(index.documents().memory_bytes());
@@ -138,18 +109,18 @@ void add_sizes(InfoMap& map, const search::Index& index) {
   map.zeros("offsets_per_term_avg offset_bits_per_record_avg");
 }
 
-void add_activity(InfoMap& map, const NamedIndex& named, LongSearches& searches) {
+void add_activity(ReplyMap& map, const NamedIndex& named, LongSearches& searches) {
   map.count("hash_indexing_failures", named.index->failures().count);
   map.zeros("total_indexing_time");
   map.count("indexing", named.is_building() ? 1 : 0);
   map.real("percent_indexed", progress_of(named));
   map.count("number_of_uses", named.uses);
   map.count("cleaning", 0);
-  InfoMap(map.add("gc_stats"))
+  ReplyMap(map.add("gc_stats"))
       .zeros(
           "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms "
           "gc_numeric_trees_missed gc_blocks_denied");
-  InfoMap cursors(map.add("cursor_stats"));
+  ReplyMap cursors(map.add("cursor_stats"));
   const auto is_idle = [](const auto& each) { return each.second.job != nullptr; };
   cursors.count("global_idle",
                 static_cast<uint64_t>(std::ranges::count_if(searches.cursors(), is_idle)));
@@ -159,31 +130,31 @@ void add_activity(InfoMap& map, const NamedIndex& named, LongSearches& searches)
 }
 
 void reply_dialects(resp::ReplyWriter& reply, const NamedIndex& named) {
-  InfoMap map(reply);
+  ReplyMap map(reply);
   for (int dialect = 1; dialect <= 4; ++dialect)
     map.count(base::concat("dialect_", dialect), named.used_dialects >> dialect & 1);
 }
 
-void add_failures(InfoMap& map, const search::Index::Failures& failures) {
+void add_failures(ReplyMap& map, const search::Index::Failures& failures) {
   const bool any = failures.count != 0;
   map.count("indexing failures", failures.count);
   map.text("last indexing error", any ? failures.last_error : "N/A");
   map.add("last indexing error key").bulk(any ? failures.last_key : "N/A");
 }
 
-void add_errors(InfoMap& map, const search::Index& index) {
+void add_errors(ReplyMap& map, const search::Index& index) {
   {
-    InfoMap errors(map.add("Index Errors"));
+    ReplyMap errors(map.add("Index Errors"));
     add_failures(errors, index.failures());
     errors.text("background indexing status", "OK");
   }
   resp::ReplyWriter& reply = map.add("field statistics");
   reply.array(index.definition().fields.size());
   for (const Field& field : index.definition().fields) {
-    InfoMap of_field(reply);
+    ReplyMap of_field(reply);
     of_field.text("identifier", field.identifier);
     of_field.text("attribute", field.name);
-    InfoMap errors(of_field.add("Index Errors"));
+    ReplyMap errors(of_field.add("Index Errors"));
     add_failures(errors, index.failures(field));
   }
 }
@@ -203,7 +174,7 @@ void ft_info_command(CommandContext& context) {
   if (!leave_out_expired(context, *named)) return;
   const search::Definition& definition = *named->definition;
   resp::ReplyWriter& reply = context.reply;
-  InfoMap map(reply);
+  ReplyMap map(reply);
   map.text("index_name", named->name);
   map.list("index_options", definition.hints);
   reply_definition(map.add("index_definition"), definition);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/long_work.h"
+#include "server/commands/search/profile_reply.h"
 #include "server/engine/dispatch/late_read.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
@@ -12,19 +13,25 @@
 
 namespace kvorum::server {
 
-QueryJob::QueryJob(Node& node, uint64_t timeout_ms)
-    : SlicedQuery(node.tasks(), timeout_ms, !node.index_upkeep().long_searches().holds_memory()) {}
+QueryJob::QueryJob(CommandContext& context, uint64_t timeout_ms)
+    : SlicedQuery(context.node.tasks(), timeout_ms,
+                  !context.node.index_upkeep().long_searches().holds_memory()) {
+  if (context.command.name != "ft.profile") return;
+  profile_ = std::make_unique<search::Profile>([this] { return task_.host.stopwatch_us(); });
+  preparing_us_ = -task_.host.stopwatch_us();
+}
 
 search::Expansions* QueryJob::take_over_patterns(const Session& session) {
   PatternJob* const patterns = session.reads.patterns.get();
   if (patterns == nullptr || !patterns->is_done()) return nullptr;
-  count_earlier_work(patterns->worked_us());
+  count_earlier_work(patterns_us_ = patterns->worked_us());
   budget_.fail(patterns->status());
   return status().ok() ? &patterns->expansions() : nullptr;
 }
 
 void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job) {
   job->protocol_ = context.reply.protocol();
+  if (job->profile_ != nullptr) job->preparing_us_ += job->task_.host.stopwatch_us();
   if (may_answer_late(context)) {
     context.node.index_upkeep().long_searches().begin(job);
   } else {
@@ -39,7 +46,14 @@ void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job
 
 void QueryJob::reply_or_fail(CommandContext& context) {
   if (!status().ok()) return context.reply.error(base::view(status().message()));
+  if (profile_ == nullptr) return reply(context);
+  const bool in_maps = protocol_ == resp::Protocol::kResp3;
+  const ProfileTotals totals{patterns_us_, preparing_us_ + worked_us() - patterns_us_, row_count_};
+  in_maps ? context.reply.map(2) : context.reply.array(2);
+  if (in_maps) context.reply.simple_string("Results");
   reply(context);
+  if (in_maps) context.reply.simple_string("Profile");
+  reply_profile(context.reply, *profile_, totals);
 }
 
 void QueryJob::row_written(size_t elements) {

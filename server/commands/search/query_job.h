@@ -1,5 +1,5 @@
-// What FT.SEARCH and FT.AGGREGATE share: their rows are written apart from the session's output, as
-// other clients are served in between. Belongs to the loop.
+// What the commands that read an index share: their rows are written apart from the session's
+// output, as other clients are served in between. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,13 @@
 #include "server/engine/command/command.h"
 #include "server/engine/search/sliced_query.h"
 #include "storage/search/expansions.h"
+#include "storage/search/profile.h"
 
 namespace kvorum::server {
 
 class QueryJob : public SlicedQuery {
  public:
-  QueryJob(Node& node, uint64_t timeout_ms);
+  QueryJob(CommandContext& context, uint64_t timeout_ms);
 
   // Works on the job, and replies. A long one blocks the session, except in a script or
   // transaction.
@@ -24,6 +25,8 @@ class QueryJob : public SlicedQuery {
  protected:
   // The result of the session's PatternJob; null if there is none. Takes over its time and error.
   [[nodiscard]] search::Expansions* take_over_patterns(const Session& session);
+  // For the job's searches. Null unless the command is FT.PROFILE.
+  [[nodiscard]] search::Profile* profile() { return profile_.get(); }
 
   // Writes the whole reply. REQUIRES: it is complete.
   virtual void reply(CommandContext& context) = 0;
@@ -40,6 +43,9 @@ class QueryJob : public SlicedQuery {
  private:
   void reply_or_fail(CommandContext& context);
 
+  std::unique_ptr<search::Profile> profile_;
+  int64_t patterns_us_ = 0;
+  int64_t preparing_us_ = 0;  // for the profile: the time from the constructor to run()
   resp::Protocol protocol_ = resp::Protocol::kResp2;
   // The rows lie in pieces, so neither their growth nor the reply copies all of them.
   std::vector<std::string> full_pieces_;

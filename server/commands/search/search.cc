@@ -9,8 +9,8 @@
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
 #include "server/engine/node.h"
+#include "server/engine/search/command_queries.h"
 #include "server/engine/search/index_upkeep.h"
-#include "server/engine/search/query_defaults.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/numbers.h"
 
@@ -20,12 +20,12 @@ namespace {
 class SearchJob final : public QueryJob {
  public:
   SearchJob(CommandContext& context, search::Index& index, search::Request request)
-      : QueryJob(context.node, request.timeout_ms),
+      : QueryJob(context, request.timeout_ms),
         keys_(context.keys),
         touches_(!context.session.settings.no_touch),
         request_(std::move(request)),
         search_(request_, request_.selection, index, context.keys.keyspace(), budget_,
-                take_over_patterns(context.session)),
+                take_over_patterns(context.session), profile()),
         contents_(index.definition(), request_, budget_) {}
 
   search::Search& search() { return search_; }
@@ -97,8 +97,8 @@ void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
 void ft_search_command(CommandContext& context) {
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return;
-  auto request = search::parse_request(context.arguments.subspan(2), *named->definition,
-                                       query_defaults(context.node.options().values()));
+  auto request = search::parse_request(query_call_of(context.command, context.arguments)->arguments,
+                                       *named->definition, defaults_for(context, *named));
   if (!request.ok()) return context.reply.error(base::view(request.status().message()));
   named->used_dialects |= 1U << request->dialect;
   ShownValues shown;

@@ -11,7 +11,7 @@ using namespace command_flag;
 constexpr uint64_t kCreatesIndex = kWrite | kDenyOom | kKeyspaceWide;
 constexpr uint64_t kDropsIndex = kWrite | kKeyspaceWide | kReadsIndex;
 constexpr uint64_t kShowsIndex = kReadOnly | kKeyspaceWide | kMeetsAnyKey;
-constexpr uint64_t kDropsAlias = kWrite | kKeyspaceWide;
+constexpr uint64_t kRemovesName = kWrite | kKeyspaceWide;
 
 constexpr std::string_view kCreateSyntax =
     "index on(HASH|JSON)=ON? prefixes{count<integer> prefix*}=PREFIX? option?* field=SCHEMA*";
@@ -38,7 +38,7 @@ constexpr Command kCursorTable[] = {
 constexpr Command kSearchTable[] = {
     {"ft._aliasaddifnx", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "FT.ALIASADD, unless the alias exists"},
-    {"ft._aliasdelifx", 2, kDropsAlias, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
+    {"ft._aliasdelifx", 2, kRemovesName, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
      "FT.ALIASDEL, if the alias exists"},
     {"ft._alterifnx", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
      "FT.ALTER, unless a field exists"},
@@ -57,7 +57,7 @@ constexpr Command kSearchTable[] = {
      "search", "8.0.0", "index query step?*", "Group, compute and sort the matches of a query"},
     {"ft.aliasadd", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "Give an index a further name"},
-    {"ft.aliasdel", 2, kDropsAlias, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
+    {"ft.aliasdel", 2, kRemovesName, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
      "Remove an alias"},
     {"ft.aliaslist", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_aliaslist_command, "search",
      "8.10.0", "index", "The aliases of an index"},
@@ -71,20 +71,40 @@ constexpr Command kSearchTable[] = {
      "Create an index of hashes or documents"},
     container("ft.cursor", "search", "8.0.0", "Read the rows of FT.AGGREGATE in parts",
               kCursorTable),
-    {"ft.del", -3, kWrite | kKeyspaceWide, keys_at(2, 2, 1, "RM delete"), ft_del_command, "search",
-     "8.0.0", "index key DD?", "Delete a key of an index"},
+    {"ft.del", -3, kWrite | kKeyspaceWide | kWholeHash, keys_at(2, 2, 1, "RM delete"),
+     ft_del_command, "search", "8.0.0", "index key DD?", "Delete a key of an index"},
+    {"ft.dictadd", -3, kCreatesIndex, kNoKeys, ft_dictadd_command, "search", "8.0.0",
+     "dictionary word*", "Add words to a dictionary of FT.SPELLCHECK"},
+    {"ft.dictdel", -3, kRemovesName, kNoKeys, ft_dictdel_command, "search", "8.0.0",
+     "dictionary word*", "Remove words from a dictionary"},
+    {"ft.dictdump", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_dictdump_command, "search", "8.0.0",
+     "dictionary", "All words of a dictionary"},
     {"ft.drop", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0",
      "index KEEPDOCS?", "Delete an index, and without KEEPDOCS its keys", "", "search dangerous"},
     {"ft.dropindex", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0", "index DD?",
      "Delete an index, and with DD its keys", "", "search dangerous"},
+    {"ft.explain", -3, kReadOnly | kKeyspaceWide, kNoKeys, ft_explain_command, "search", "8.0.0",
+     "index query option?*", "How a query is understood"},
+    {"ft.explaincli", -3, kReadOnly | kKeyspaceWide, kNoKeys, ft_explain_command, "search", "8.0.0",
+     "index query option?*", "FT.EXPLAIN as a list of lines"},
     {"ft.get", 3, kReadOnly | kKeyspaceWide | kWholeHash, keys_at(2, 2, 1, "RO access"),
      ft_get_command, "search", "8.0.0", "index key", "The fields of a hash in an index"},
     {"ft.info", 2, kShowsIndex | kCountsIndex, kNoKeys, ft_info_command, "search", "8.0.0", "index",
      "The definition, size and progress of an index"},
     {"ft.mget", -3, kReadOnly | kKeyspaceWide | kWholeHash, keys_at(2, -1, 1, "RO access"),
      ft_get_command, "search", "8.0.0", "index key*", "The fields of several hashes in an index"},
+    {"ft.profile", -5, kShowsIndex | kReadsIndex, kNoKeys, ft_profile_command, "search", "8.0.0",
+     "index command(SEARCH|AGGREGATE|HYBRID) LIMITED? query=QUERY option?*",
+     "Run a query, and show what takes its time"},
     {"ft.search", -3, kShowsIndex | kReadsIndex, kNoKeys, ft_search_command, "search", "8.0.0",
      "index query option?*", "The keys of an index that match a query"},
+    {"ft.spellcheck", -3, kShowsIndex | kReadsIndex, kNoKeys, ft_spellcheck_command, "search",
+     "8.0.0", "index query distance<integer>=DISTANCE? option?*",
+     "Corrections for the words of a query that no key has"},
+    {"ft.syndump", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_syndump_command, "search", "8.0.0",
+     "index", "The synonyms of an index, with their groups"},
+    {"ft.synupdate", -4, kCreatesIndex, kNoKeys, ft_synupdate_command, "search", "8.0.0",
+     "index group SKIPINITIALSCAN? word*", "Add words to a group of synonyms"},
     {"ft.tagvals", 3, kShowsIndex | kReadsIndex, kNoKeys, ft_tagvals_command, "search", "8.0.0",
      "index field", "All tags of a field", "", "search dangerous"},
 };

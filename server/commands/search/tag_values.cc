@@ -13,8 +13,8 @@ namespace {
 
 class TagValuesJob final : public QueryJob {
  public:
-  TagValuesJob(Node& node, search::Index& index, const search::Field& field)
-      : QueryJob(node, /*timeout_ms=*/0), listing_(index, index.tags(field), budget_) {}
+  TagValuesJob(CommandContext& context, search::Index& index, const search::Field& field)
+      : QueryJob(context, /*timeout_ms=*/0), listing_(index, index.tags(field), budget_) {}
 
   bool release() override { return listing_.release(); }
 
@@ -44,7 +44,7 @@ void ft_tagvals_command(CommandContext& context) {
   if (field->type != search::FieldType::kTag) return context.reply.error("Not a tag field");
   if (!leave_out_expired(context, *named)) return;
   QueryJob::run(context, context.node.index_upkeep().long_searches().share(
-                             std::make_unique<TagValuesJob>(context.node, *named->index, *field)));
+                             std::make_unique<TagValuesJob>(context, *named->index, *field)));
 }
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// Whether a user may use the keys of an index. Pure.
+// Whether a user may use the keys of an index, or a dictionary. Pure.
 #pragma once
 
 #include <optional>
@@ -16,5 +16,11 @@ namespace kvorum::server {
 [[nodiscard]] std::optional<std::string> denied_prefix(
     const Session& session, const Command& command, std::string_view name,
     const absl::StatusOr<search::Definition>& definition, KeyUse use);
+
+// A dictionary of FT.SPELLCHECK needs the rights for a key of its name. `first_argument`: of the
+// command.
+[[nodiscard]] bool may_use_dictionary(const Session& session, const Command& command,
+                                      std::string_view first_argument, std::string_view dictionary,
+                                      KeyUse use);
 
 }  // namespace kvorum::server

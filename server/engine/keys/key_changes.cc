@@ -80,8 +80,9 @@ void KeyChanges::set_system_key(std::string_view key, std::string_view value) {
 void KeyChanges::remove_all_data() {
   apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
   set_system_key(storage::kFunctionsKey, {});
-  if (storage::find_index_definitions(*keyspace_) != nullptr)
-    set_system_key(storage::kIndexesKey, {});
+  for (const std::string_view key : storage::kSearchKeys) {
+    if (keyspace_->find(storage::kSystemDatabase, key) != nullptr) set_system_key(key, {});
+  }
   if (!storage::system_string(*keyspace_, storage::kSourceSearchKey).empty())
     set_system_key(storage::kSourceSearchKey, {});
 }

@@ -23,13 +23,16 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
   if (request_id_count(keyspace) == 0) return 0;
   size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
   // The other keys have a few bytes each, which are not worth a lookup.
-  for (const std::string_view other :
-       {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
-        storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
-        storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
-        storage::kConflictCountKey, storage::kShardMapKey, storage::kCopiedPasswordKey,
-        storage::kIndexesKey, storage::kPasswordKey, storage::kUserHistoriesKey, storage::kEditsKey,
-        kOptionsKey}) {
+  for (const std::string_view other : {storage::kScriptsKey,        storage::kFunctionsKey,
+                                       storage::kUsersKey,          storage::kRegionTableKey,
+                                       storage::kRegionProgressKey, storage::kRegionMarkKey,
+                                       storage::kRegionTimeKey,     storage::kRegionVersionKey,
+                                       storage::kRegionLeftKey,     storage::kConflictsKey,
+                                       storage::kConflictCountKey,  storage::kShardMapKey,
+                                       storage::kCopiedPasswordKey, storage::kIndexesKey,
+                                       storage::kSynonymsKey,       storage::kDictionariesKey,
+                                       storage::kPasswordKey,       storage::kUserHistoriesKey,
+                                       storage::kEditsKey,          kOptionsKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

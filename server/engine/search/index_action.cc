@@ -1,8 +1,11 @@
 #include "server/engine/search/index_action.h"
 
 #include <cstddef>
+#include <ranges>
 #include <string_view>
+#include <vector>
 
+#include "base/long_work.h"
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -38,6 +41,18 @@ IndexAction index_action_of(resp::Arguments arguments) {
       return row.action;
   }
   return IndexAction::kNone;
+}
+
+void for_each_dictionary_command(std::string_view dictionary, std::span<const std::string> words,
+                                 absl::FunctionRef<void(resp::Arguments)> visit) {
+  constexpr size_t kWordsOfCommand = 256;
+  base::LongLoop loop;
+  for (const auto part : words | std::views::chunk(kWordsOfCommand)) {
+    std::vector<std::string_view> command = {"FT.DICTADD", dictionary};
+    command.append_range(part);
+    visit(command);
+    loop.step(16 * kWordsOfCommand);
+  }
 }
 
 }  // namespace kvorum::server

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "server/engine/search/query_defaults.h"
-#include "storage/search/aggregate/plan.h"
-#include "storage/search/request.h"
+#include "server/engine/search/command_queries.h"
 
 namespace kvorum::server {
 namespace {
@@ -28,32 +26,29 @@ bool request_uses_unread_field(const search::NamedIndex& named,
 
 // RETURN and the steps of an aggregate read the keys themselves. A command with an error uses none.
 bool uses_unread_field(const search::NamedIndex& named, const Command& command,
-                       resp::Arguments arguments, const Options& options) {
+                       resp::Arguments arguments, const search::QueryDefaults& defaults) {
   const search::Definition& definition = *named.definition;
   const auto is_unread = [&](const search::Field* field) {
     return field != nullptr && field->number >= named.ready_fields;
   };
   if (command.name == "ft.tagvals") return is_unread(definition.find(arguments[2]));
-  if (command.name == "ft.aggregate") {
-    const auto plan =
-        search::parse_aggregate(arguments.subspan(2), definition, query_defaults(options));
-    return plan.ok() && request_uses_unread_field(named, plan->request);
-  }
-  const auto request =
-      search::parse_request(arguments.subspan(2), definition, query_defaults(options));
-  return request.ok() &&
-         (request_uses_unread_field(named, *request) || is_unread(request->selection.sort_field));
+  bool uses_one = false;
+  visit_queries(command, arguments, named, defaults,
+                [&](const search::QueryRequest& request, const search::Field* sorted_by) {
+                  uses_one |= request_uses_unread_field(named, request) || is_unread(sorted_by);
+                });
+  return uses_one;
 }
 
 }  // namespace
 
 bool can_answer(const search::NamedIndex& named, const Command& command, resp::Arguments arguments,
-                const Options& options) {
+                const search::QueryDefaults& defaults) {
   using Stage = search::NamedIndex::Stage;
   if (named.stage != Stage::kReading) return named.stage == Stage::kReady;
   // FT.INFO waits until all keys are counted: some clients derive new keys' names from num_docs.
   if (command.flags & command_flag::kCountsIndex) return true;
-  return named.ready_fields != 0 && !uses_unread_field(named, command, arguments, options);
+  return named.ready_fields != 0 && !uses_unread_field(named, command, arguments, defaults);
 }
 
 }  // namespace kvorum::server

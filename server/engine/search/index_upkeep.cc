@@ -7,6 +7,7 @@
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/search/index_readiness.h"
 #include "server/engine/search/pattern_job.h"
+#include "server/engine/search/query_defaults.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/indexes_key.h"
 
@@ -126,6 +127,10 @@ NamedIndex* IndexUpkeep::open(std::string_view name) {
   return named;
 }
 
+search::QueryDefaults IndexUpkeep::defaults_for(const NamedIndex& named) const {
+  return query_defaults(task_.options, task_.keyspace(), named);
+}
+
 template <class Arguments>
 const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
                                                 const Arguments& arguments) {
@@ -135,7 +140,7 @@ const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
   const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
   if (named == nullptr || named->stage == NamedIndex::Stage::kReady) return nullptr;
   const std::vector<std::string_view> views(arguments.begin(), arguments.end());
-  return can_answer(*named, command, views, task_.options) ? nullptr : named;
+  return can_answer(*named, command, views, defaults_for(*named)) ? nullptr : named;
 }
 
 const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const Command& command,
@@ -208,7 +213,8 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
     return false;
   }
   if (job != nullptr && job->expansions().reads(named->index->readers())) return !job->is_done();
-  job = PatternJob::create(task_, *named, command, arguments, !long_searches_.holds_memory());
+  job = PatternJob::create(task_, *named, command, arguments, defaults_for(*named),
+                           !long_searches_.holds_memory());
   if (job != nullptr) long_searches_.begin(job);
   return job != nullptr && !job->is_done();
 }

@@ -14,6 +14,7 @@
 #include "server/engine/keys/task_context.h"
 #include "server/engine/search/long_searches.h"
 #include "storage/search/indexes.h"
+#include "storage/search/query_defaults.h"
 
 namespace kvorum::server {
 
@@ -46,6 +47,8 @@ class IndexUpkeep {
   void build_slice();
   // The index of this name, refreshed; null if there is none. A short build is finished first.
   [[nodiscard]] search::NamedIndex* open(std::string_view name);
+  // For the queries in an index that open() has given. Valid until the keyspace changes.
+  [[nodiscard]] search::QueryDefaults defaults_for(const search::NamedIndex& named) const;
   // Without a refresh.
   [[nodiscard]] search::Indexes& indexes() { return indexes_; }
   [[nodiscard]] LongSearches& long_searches() { return long_searches_; }

@@ -1,4 +1,4 @@
-// Expands the patterns of a search or an aggregate (expansions.h) while the command waits to run.
+// Expands the patterns of a command's queries (expansions.h) while the command waits to run.
 // The search sees the data, and gets its gate, only when this job is done. Belongs to the
 // loop.
 #pragma once
@@ -10,7 +10,7 @@
 #include "server/engine/search/sliced_query.h"
 #include "storage/search/expansions.h"
 #include "storage/search/indexes.h"
-#include "storage/search/query_request.h"
+#include "storage/search/query_defaults.h"
 
 namespace kvorum::server {
 
@@ -19,15 +19,12 @@ class PatternJob final : public SlicedQuery {
   // A quick test. False: the command surely has no pattern.
   [[nodiscard]] static bool may_be_needed(const Command& command, resp::Arguments arguments);
   // Null if the command has an error. REQUIRES: may_be_needed(), and the index is there.
-  [[nodiscard]] static std::shared_ptr<PatternJob> create(TaskContext& task,
-                                                          search::NamedIndex& named,
-                                                          const Command& command,
-                                                          resp::Arguments arguments, bool is_alone);
+  [[nodiscard]] static std::shared_ptr<PatternJob> create(
+      TaskContext& task, search::NamedIndex& named, const Command& command,
+      resp::Arguments arguments, const search::QueryDefaults& defaults, bool is_alone);
 
-  PatternJob(TaskContext& task, const search::QueryRequest& request, search::Index& index,
-             bool is_alone)
-      : SlicedQuery(task, request.timeout_ms, is_alone),
-        expansions_(request.query, index, budget_) {}
+  PatternJob(TaskContext& task, uint64_t timeout_ms, search::Index& index, bool is_alone)
+      : SlicedQuery(task, timeout_ms, is_alone), expansions_(index, budget_) {}
 
   [[nodiscard]] search::Expansions& expansions() { return expansions_; }
   bool release() override { return false; }

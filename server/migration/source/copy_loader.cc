@@ -202,7 +202,8 @@ std::string CopyLoader::finish(SourceSession& session) {
 }
 
 bool CopyLoader::has_module_data() const {
-  return rest_->module_data || rest_->indexes.state != storage::RdbIndexes::State::kAbsent;
+  return rest_->module_data || rest_->indexes.state != storage::RdbIndexes::State::kAbsent ||
+         !rest_->indexes.dictionaries.empty() || rest_->indexes.has_unreadable_dictionaries;
 }
 
 const storage::RdbIndexes& CopyLoader::indexes() const { return rest_->indexes; }

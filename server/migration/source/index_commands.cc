@@ -41,12 +41,24 @@ std::string free_index_name(Node& node, SourceSession& session, SearchObstacles&
   return session.attempt(remove, refusal);
 }
 
+std::string follow_dictionary_command(Node& node, SourceSession& session,
+                                      resp::Arguments arguments) {
+  std::string refusal;
+  if (std::string error = session.attempt(arguments, refusal); !error.empty()) return error;
+  if (!refusal.empty()) {
+    SearchObstacles(node).add(SearchObstacles::Subject::kSource, "dictionaries",
+                              "a dictionary has missed a change: " + shown_text(refusal));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string follow_index_command(Node& node, SourceSession& session, resp::Arguments arguments) {
   using Subject = SearchObstacles::Subject;
   const IndexAction action = index_action_of(arguments);
-  if (action == IndexAction::kChangeDictionary) return {};
+  if (action == IndexAction::kChangeDictionary)
+    return follow_dictionary_command(node, session, arguments);
   SearchObstacles obstacles(node);
   const std::string_view name = arguments[1];
   if (is_word(arguments[0], "FT._CREATEIFNX")) {
@@ -55,13 +67,12 @@ std::string follow_index_command(Node& node, SourceSession& session, resp::Argum
   }
   const std::string index =
       action == IndexAction::kCreate ? std::string(name) : index_meant_by(node, obstacles, name);
-  if (action == IndexAction::kChangeSynonyms) {
-    obstacles.add(Subject::kIndex, index, "has synonyms");
-    return {};
-  }
   std::vector<std::string_view> words(arguments.begin(), arguments.end());
   // The alias may be left out here, or be left over from an index that the source has flushed.
-  if (action == IndexAction::kAlter || action == IndexAction::kDrop) words[1] = index;
+  if (action == IndexAction::kAlter || action == IndexAction::kDrop ||
+      action == IndexAction::kChangeSynonyms) {
+    words[1] = index;
+  }
   if (action == IndexAction::kSetAlias) words[0] = "FT.ALIASUPDATE";
   std::string refusal;
   if (std::string error = session.attempt(words, refusal); !error.empty()) return error;

@@ -3,8 +3,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/long_work.h"
 #include "resp/index_info.h"
 #include "resp/request.h"
+#include "server/engine/search/index_action.h"
 #include "server/engine/shown_text.h"
 #include "server/migration/source/index_commands.h"
 #include "server/migration/source/search_obstacles.h"
@@ -18,7 +20,9 @@ SourceIndexes::SourceIndexes(Node& node, const std::string& address,
     : node_(node),
       channel_(node.host(), LinkKind::kMigration, kSourceIndexesSlot, *this),
       heard_us_(node.clock().patience_us()),
-      indexes_to_create_(in_copy.all.begin(), in_copy.all.end()) {
+      indexes_to_create_(in_copy.all.begin(), in_copy.all.end()),
+      dictionaries_(in_copy.dictionaries),
+      lacks_dictionaries_(in_copy.has_unreadable_dictionaries) {
   if (in_copy.state == storage::RdbIndexes::State::kRead) return;
   if (in_copy.state == storage::RdbIndexes::State::kUnreadable)
     obstacle_ =
@@ -90,6 +94,11 @@ bool SourceIndexes::create_next(SourceSession& session) {
   } else if (!indexes_to_create_.empty()) {
     create(indexes_to_create_.front(), session);
     indexes_to_create_.pop_front();
+  } else if (std::exchange(lacks_dictionaries_, false)) {
+    SearchObstacles(node_).add(SearchObstacles::Subject::kSource, "dictionaries",
+                               "the copy's dictionaries are too large, or in an unknown format");
+  } else if (!dictionaries_.empty()) {
+    fill_dictionary(session);
   } else {
     return false;
   }
@@ -111,7 +120,24 @@ void SourceIndexes::create(const storage::RdbIndex& index, SourceSession& sessio
   run(command);
   if (!index.unsupported.empty()) note(index.unsupported);
   if (node_.log().record_open()) session.seal();
+  for (const auto& [group, words] : index.synonyms) {
+    command = {"FT.SYNUPDATE", index.name, group, "SKIPINITIALSCAN"};
+    command.append_range(words);
+    run(command);
+    base::keep_alive();
+  }
   for (const std::string& alias : index.aliases) run({"FT._ALIASADDIFNX", alias, index.name});
+}
+
+void SourceIndexes::fill_dictionary(SourceSession& session) {
+  const auto first = dictionaries_.extract(dictionaries_.begin());
+  for_each_dictionary_command(first.key(), first.mapped(), [&](resp::Arguments command) {
+    if (const std::string error = follow_index_command(node_, session, command); !error.empty()) {
+      SearchObstacles(node_).add(SearchObstacles::Subject::kSource, "dictionaries",
+                                 "a dictionary is not whole: " + error);
+    }
+    if (node_.log().record_open()) session.seal();
+  });
 }
 
 }  // namespace kvorum::server

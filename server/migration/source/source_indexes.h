@@ -26,7 +26,8 @@ class SourceIndexes final : public ChannelListener {
 
   // True once all replies have come, or the attempt has failed. Gives up after a long silence.
   [[nodiscard]] bool poll_done();
-  // Creates the next index with its aliases, or notes the obstacle. False: nothing is left.
+  // Creates the next index with its synonyms and aliases, or the next dictionary, or notes the
+  // obstacle. False: nothing is left.
   // REQUIRES: poll_done(); no record is open.
   bool create_next(SourceSession& session);
 
@@ -34,6 +35,7 @@ class SourceIndexes final : public ChannelListener {
   void take(const resp::Reply& reply);
   void give_up(std::string_view reason);
   void create(const storage::RdbIndex& index, SourceSession& session);
+  void fill_dictionary(SourceSession& session);
 
   Node& node_;
   Channel channel_;
@@ -42,6 +44,8 @@ class SourceIndexes final : public ChannelListener {
   bool awaits_list_ = true;
   std::deque<std::string> asked_;  // the names whose FT.INFO is awaited
   std::deque<storage::RdbIndex> indexes_to_create_;
+  storage::WordsByName dictionaries_;  // that are still to be filled
+  bool lacks_dictionaries_;
   std::map<std::string, std::string> info_errors_;  // the error of FT.INFO, by name
   std::string obstacle_;                            // that concerns all indexes
 };

@@ -57,6 +57,13 @@ def commands(*lines):
     return b"".join(encode_command(line.encode().split()) for line in lines)
 
 
+def check_word_lists_of_copy(test, node):
+    test.assertEqual(node.ask("FT.SYNDUMP", "synonyms"),
+                     [b"car", [b"cars"], b"automobile", [b"cars"]])
+    test.assertEqual(node.ask("FT.DICTDUMP", "words"), [b"tea"])
+    test.assertIn(b"@n>1", node.ask("FT.INFO", "third")[5])
+
+
 def compare(source, copy):
     return subprocess.run(
         [os.environ["KVORUM_COMPARE"], f"127.0.0.1:{source.port}", f"127.0.0.1:{copy.port}"],
@@ -249,11 +256,10 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
 
     def test_what_the_copy_cannot_bring_is_an_obstacle_until_the_source_drops_it(self):
         node, source = self.follow_scripted(RECORDED)
-        for text in ('"synonyms" has synonyms', '"temporary" is TEMPORARY', '"phonetic" has a PHO',
-                     '"filtered" is left out', 'alias "third" of "filtered" is left out'):
+        for text in '"temporary" is TEMPORARY', '"phonetic" has a PHO':
             self.assertIn(text, obstacles(node))
             self.assertIn(text, replication(node)["source_switch_obstacle"])
-        with self.assertRaisesRegex(Refused, "has synonyms"):
+        with self.assertRaisesRegex(Refused, "is TEMPORARY"):
             node.ask("REPLICAOF", "NO", "ONE")
         source.replay(node, "drops")
         self.assertEqual(obstacles(node), "")
@@ -264,9 +270,16 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
         source.listener.shutdown(socket.SHUT_RDWR)
         self.restart(node)
-        for text in ('"next" has synonyms', '"late" is left out', '"new" has missed a change',
+        for text in ('"late" is left out', '"new" has missed a change',
                      'alias "second" of "late"'):
             self.assertIn(text, obstacles(node))
+
+    def test_filters_synonyms_and_dictionaries_come_with_the_copy_and_with_commands(self):
+        node, source = self.follow_scripted(RECORDED)
+        check_word_lists_of_copy(self, node)
+        source.replay(node, "drops", "changes", "obstacles")
+        self.assertEqual(node.ask("FT.SYNDUMP", "next"), [b"tea", [b"drinks"], b"chai", [b"drinks"]])
+        self.assertEqual(node.ask("FT.DICTDUMP", "words"), [b"coffee"])
 
     def test_a_flush_at_the_source_ends_the_obstacles(self):
         node, source = self.follow_scripted(RECORDED)
@@ -290,7 +303,7 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
             "SELECT 3", "FLUSHDB", "SELECT 0", "_FT._CREATEIFNX synonyms SCHEMA u TAG",
             "_FT._ALIASADDIFNX first synonyms", "HSET new u a", "SET mark 1"), "1")
         self.assertEqual(node.ask("FT.SEARCH", "first", "@u:{a}", "NOCONTENT"), [1, b"new"])
-        self.assertNotIn("synonyms", obstacles(node))
+        self.assertEqual(node.ask("FT.SYNDUMP", "synonyms"), [])
 
     def test_an_operator_can_accept_the_obstacles(self):
         node, _ = self.follow_scripted(RECORDED)
@@ -366,18 +379,20 @@ class Imports(module_types_test.ModuleTypesTest):
 
     def test_an_unsupported_index_of_a_dump_is_named_or_left_out_with_its_commands(self):
         path = self.file(RECORDED["copy"], commands(
-            "_FT._ALTERIFNX filtered SCHEMA ADD m NUMERIC", "_FT.ALIASUPDATE first synonyms"))
-        self.check_refused(path, '"synonyms": it has synonyms', '"temporary": it is TEMPORARY',
-                           '"phonetic": it has a PHONETIC', '"filtered": ERR FILTER is not')
+            "_FT._ALTERIFNX phonetic SCHEMA ADD m NUMERIC", "_FT.ALIASUPDATE first temporary"))
+        self.check_refused(path, '"temporary": it is TEMPORARY', '"phonetic": it has a PHONETIC')
         node = self.import_the_rest(path)
-        self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
+        self.assertEqual(node.ask("FT._LIST"), [b"filtered", b"hashes", b"synonyms"])
+        check_word_lists_of_copy(self, node)
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"second"])
 
     def test_a_command_that_makes_an_index_unsupported_names_it_or_leaves_it_out(self):
         path = self.file(RECORDED["base"], RECORDED["changes"], RECORDED["obstacles"])
-        self.check_refused(path, 'the index "moved": it has synonyms')
+        self.check_refused(path, 'the index "late": ERR TEMPORARY is not')
         node = self.import_the_rest(path)
-        self.assertEqual(node.ask("FT._LIST"), [b"hashes"])
+        self.assertEqual(node.ask("FT._LIST"), [b"hashes", b"next"])
+        self.assertEqual(node.ask("FT.SYNDUMP", "next"), [b"tea", [b"drinks"], b"chai", [b"drinks"]])
+        self.assertEqual(node.ask("FT.DICTDUMP", "words"), [b"coffee"])
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
         self.assertEqual(node.ask("EXISTS", "n:1"), 1)
 

@@ -21,8 +21,7 @@ class RealModule(MigrationTest):
         source, node = self.peer(*recording.FLAGS), self.node()
         recording.run_lines(source, recording.BEFORE_COPY)
         self.follow(node, source)
-        self.check_compare(source, node, 'index "filtered": missing in the copy', "has synonyms",
-                           "is TEMPORARY", 'alias "third"')
+        self.check_compare(source, node, "is TEMPORARY", "has a PHONETIC field")
         for step in "drops", "changes":
             self.run_step(source, node, step)
             self.check_compare(source, node)
@@ -31,7 +30,7 @@ class RealModule(MigrationTest):
             search = "FT.SEARCH", index, query, "NOCONTENT"
             self.assertEqual(node.ask(*search), source.ask(*search), query)
         self.run_step(source, node, "obstacles")
-        self.check_compare(source, node, 'index "new": "field shape"', '"next" has synonyms')
+        self.check_compare(source, node, 'index "new": "field shape"')
         self.assertIn('"late" is left out', replication(node)["source_switch_obstacle"])
         source.ask("FAILOVER", "TO", "127.0.0.1", node.port)
         node.wait_for_line("the switch is refused: searches would differ from the source's")

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "storage/rdb/rdb_module.h"
 #include "storage/rdb/rdb_output.h"
@@ -54,7 +55,12 @@ std::string indexes_saved_in(std::string_view bytes) {
     for (const std::string& word : index.arguments) text += " " + word;
     for (const std::string& alias : index.aliases) text += ", alias " + alias;
     if (!index.unsupported.empty()) text += base::concat(", ", index.unsupported);
+    for (const auto& [group, words] : index.synonyms)
+      text += base::concat(", group ", group, ": ", absl::StrJoin(words, " "));
   }
+  if (indexes.has_unreadable_dictionaries) text += "unreadable dictionaries";
+  for (const auto& [name, words] : indexes.dictionaries)
+    text += base::concat(name, ": ", absl::StrJoin(words, " "), ";");
   return text;
 }
 
@@ -76,7 +82,17 @@ TEST(RdbIndexesTest, AnIndexBecomesArguments) {
             "i ON JSON PREFIX 2 a: b: LANGUAGE_FIELD __language SCORE_FIELD $.s "
             "SCORE 0.3 LANGUAGE german STOPWORDS 1 und "
             "SCHEMA $.t AS t TAG CASESENSITIVE $.x AS x TEXT WEIGHT 2.5 NOSTEM SORTABLE UNF, "
-            "alias one, alias two, has synonyms");
+            "alias one, alias two, group cars: car");
+}
+
+TEST(RdbIndexesTest, DictionariesAreRead) {
+  const auto saved = [](uint64_t version, std::string_view parts) {
+    return indexes_saved_in(saved_index_list(version, parts, "scdtype00"));
+  };
+  EXPECT_EQ(saved(1, "2 b 2 Tea ~1 cup ~1 a 1 x ~1"), "a: x;b: Tea cup;");
+  EXPECT_EQ(saved(1, ""), "");
+  EXPECT_EQ(saved(1, "1 b 2 Tea ~1"), "unreadable dictionaries");
+  EXPECT_EQ(saved(2, "1 b 1 Tea ~1"), "unreadable dictionaries");
 }
 
 TEST(RdbIndexesTest, EachEncodingHasItsLayoutOfGraphs) {
@@ -113,7 +129,7 @@ TEST(RdbIndexesTest, WhatIsNotKnownIsNotGuessed) {
   EXPECT_EQ(schema_saved_as(25, "v 0 16 0 0 8 0 99 2 1 0"), "unreadable");
   EXPECT_EQ(indexes_saved_in(saved_index_list(30, "0")), "");
   EXPECT_EQ(indexes_saved_in(saved_index_list(1, "1 1 x", "Vk-Search")), "of Valkey");
-  EXPECT_EQ(indexes_saved_in(saved_index_list(1, "0", "scdtype00")), "of another module");
+  EXPECT_EQ(indexes_saved_in(saved_index_list(1, "0", "tsdb-type")), "of another module");
 }
 
 TEST(RdbIndexesTest, ShortListsAndHugeCountsAreErrors) {

@@ -106,14 +106,22 @@ TEST(TermCellTest, TheQuickSearchForAPairMissesNoneAndRulesOutMost) {
   EXPECT_GT(ruled_out, absent / 2);
 }
 
-size_t distance_by_letters(std::string_view a, std::string_view b) {
-  if (a.empty() && b.empty()) return 0;
+// From `term` to the pattern's word, by the definition.
+int edits_between(std::string_view term, std::string_view word, const TermPattern& pattern) {
+  if (word.empty() && (term.empty() || pattern.is_prefix)) return 0;
+  const auto first = [](std::string_view text) { return text.substr(0, first_letter_bytes(text)); };
   const auto rest = [](std::string_view text) { return text.substr(first_letter_bytes(text)); };
-  if (a.empty() || b.empty()) return 1 + distance_by_letters(rest(a.empty() ? b : a), {});
-  if (a.substr(0, first_letter_bytes(a)) == b.substr(0, first_letter_bytes(b)))
-    return distance_by_letters(rest(a), rest(b));
-  return 1 + std::min({distance_by_letters(rest(a), b), distance_by_letters(a, rest(b)),
-                       distance_by_letters(rest(a), rest(b))});
+  if (term.empty()) return 1 + edits_between({}, rest(word), pattern);
+  if (word.empty()) return 1 + edits_between(rest(term), {}, pattern);
+  if (first(term) == first(word)) return edits_between(rest(term), rest(word), pattern);
+  int least =
+      std::min({edits_between(rest(term), word, pattern), edits_between(term, rest(word), pattern),
+                edits_between(rest(term), rest(word), pattern)});
+  if (pattern.allows_swaps && !rest(term).empty() && !rest(word).empty() &&
+      first(term) == first(rest(word)) && first(word) == first(rest(term))) {
+    least = std::min(least, edits_between(rest(rest(term)), rest(rest(word)), pattern));
+  }
+  return 1 + least;
 }
 
 TEST(FuzzyWordTest, SkippingThroughTheDictionaryMissesNoTerm) {
@@ -133,7 +141,8 @@ TEST(FuzzyWordTest, SkippingThroughTheDictionaryMissesNoTerm) {
   }
   QueryBudget budget([](size_t) { return absl::OkStatus(); });
   for (int i = 0; i < 30; ++i) {
-    const TermPattern pattern{TermPattern::Kind::kFuzzy, draw_word(), 1 + i % 3};
+    const TermPattern pattern{TermPattern::Kind::kFuzzy, draw_word(), 1 + i % 3, i % 2 == 0,
+                              i % 5 < 2};
     std::multiset<std::string> found, expected;
     PatternScan scan(pattern);
     const auto add_and_pause = [&](TermNumber term) {
@@ -144,8 +153,7 @@ TEST(FuzzyWordTest, SkippingThroughTheDictionaryMissesNoTerm) {
       budget.set_slice_over(false);
     } while (!scan.proceed(column, /*may_pause=*/true, budget, add_and_pause));
     for (const auto& [term, word] : words) {
-      if (distance_by_letters(word, pattern.text) <= static_cast<size_t>(pattern.distance))
-        expected.insert(word);
+      if (edits_between(word, pattern.text, pattern) <= pattern.distance) expected.insert(word);
     }
     ASSERT_EQ(found, expected) << pattern.text;
   }

@@ -109,6 +109,16 @@ TEST_F(CursorPlacesTest, NoDefinitionIsStoredThatTheLastReleaseCannotParse) {
   EXPECT_EQ(say(*leads, {"FT.CREATE", "j", "SCHEMA", "weight", "TEXT"}), "+OK\r\n");
   EXPECT_THAT(say(*leads, {"FT.ALTER", "j", "SCHEMA", "ADD", "phonetic", "TAG"}),
               HasSubstr("needs format version 17"));
+  for (const Words& words :
+       std::vector<Words>{{"FT.ALTER", "j", "SCHEMA", "ADD", "t", "TEXT", "FOLD"},
+                          {"FT.CREATE", "k", "FILTER", "@n", "SCHEMA", "t", "TEXT"},
+                          {"FT.CREATE", "k", "LANGUAGE_FIELD", "l", "SCHEMA", "t", "TEXT"},
+                          {"FT.CREATE", "k", "SKIPINITIALSCAN", "SCHEMA", "t", "TEXT"},
+                          {"FT.SYNUPDATE", "j", "g", "a"},
+                          {"FT.DICTADD", "d", "a"}}) {
+    EXPECT_THAT(say(*leads, words), HasSubstr("needs format version 17")) << words[2];
+  }
+  EXPECT_EQ(say(*leads, {"FT.ALTER", "j", "SCHEMA", "ADD", "fold", "TAG"}), "+OK\r\n");
 }
 
 TEST_F(CursorPlacesTest, ANodeOfTheLastReleaseIsNotAskedForReceipts) {

@@ -35,6 +35,23 @@ TEST_F(SearchInCluster, AWriteAtOneNodeIsFoundAtTheOthersAtOnce) {
       << "a follower answers itself";
 }
 
+TEST_F(SearchInCluster, SynonymsAndDictionariesAreSeenAtOnceAndSurviveAFailover) {
+  say(*asked, {"FT.CREATE", "j", "SCHEMA", "x", "TEXT"});
+  say(*asked, {"HSET", "k", "x", "wagon"});
+  const auto expect_both = [&](Member& at) {
+    EXPECT_EQ(say(at, {"FT.SEARCH", "j", "car", "LIMIT", "0", "0"}), counted(1));
+    EXPECT_EQ(say(at, {"FT.SPELLCHECK", "j", "bus", "TERMS", "EXCLUDE", "d"}), "*0\r\n");
+  };
+  ASSERT_EQ(say(*asked, {"FT.SYNUPDATE", "j", "g", "car", "wagon"}), "+OK\r\n");
+  ASSERT_EQ(say(*asked, {"FT.DICTADD", "d", "bus"}), ":1\r\n");
+  expect_both(*third);
+  isolate(*leads);
+  ASSERT_TRUE(
+      wait_for([&] { return asked->node->log().leading() || third->node->log().leading(); }));
+  expect_both(*asked);
+  expect_both(*third);
+}
+
 TEST_F(SearchInCluster, APipelineAtAFollowerKeepsItsOrder) {
   const Words search = {"FT.SEARCH", "i", "@t:{x}", "LIMIT", "0", "0"};
   EXPECT_EQ(

@@ -107,7 +107,7 @@ TEST_F(SearchCommands, BadDefinitionsAreRefusedWithTheirCause) {
     FT.CREATE i TEMPORARY 5 SCHEMA t TAG -> -ERR TEMPORARY is not supported by kvorum's search
     FT._LIST -> *0)");
   EXPECT_THAT(ask("FT.CREATE i PREFIX 9 a SCHEMA t TAG"), StartsWith("-Bad arguments for PREFIX"));
-  EXPECT_THAT(ask("FT.SUGADD a b 1"), testing::EndsWith("(not supported by kvorum's search)"));
+  EXPECT_THAT(ask("FT.DEBUG a b"), testing::EndsWith("(not supported by kvorum's search)"));
 }
 
 TEST_F(SearchCommands, EveryLanguageHasItsStemmer) {
@@ -300,7 +300,7 @@ TEST_F(SearchCommands, BadQueriesNameTheirPlace) {
   EXPECT_EQ(find("$p"), "-No such parameter `p`");
   EXPECT_EQ(find("@at:[1 2 3 au]"), "-Invalid GeoFilter unit");
   EXPECT_EQ(find("fox", "SORTBY x"), "-Property `x` not loaded nor in schema");
-  EXPECT_EQ(find("fox", "HIGHLIGHT"), "-ERR HIGHLIGHT is not supported by kvorum's search");
+  EXPECT_EQ(find("fox", "PAYLOAD x"), "-ERR PAYLOAD is not supported by kvorum's search");
 }
 
 TEST_F(SearchCommands, AConditionOnAnUnknownFieldOrAnotherTypeIsAnErrorInEveryDialect) {

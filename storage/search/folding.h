@@ -1,0 +1,17 @@
+// The words of a text field with FOLD. They consist of letters, digits and marks, and are in
+// Unicode's form NFKC with folded case. Latin and Greek letters lose their accents, so "L’Été"
+// gives "l" and "ete". In other scripts a mark can make another word, so it stays. Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "storage/search/words.h"
+
+namespace kvorum::search {
+
+void for_each_folded_word(std::string_view text, VisitWord visit);
+// The same words, with a blank between them.
+[[nodiscard]] std::string fold_words(std::string_view text);
+
+}  // namespace kvorum::search

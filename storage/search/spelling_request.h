@@ -1,0 +1,28 @@
+// The arguments of FT.SPELLCHECK, and the words of its query that the index lacks. Belongs to the
+// node's loop.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "storage/search/index.h"
+#include "storage/search/query_request.h"
+
+namespace kvorum::search {
+
+struct SpellingRequest {
+  // Its query is a union with one fuzzy word for each unknown word, in their order.
+  QueryRequest unknown;
+  std::vector<std::string> included, excluded;  // dictionaries
+};
+
+// `arguments`: the query, and the options after it.
+[[nodiscard]] absl::StatusOr<SpellingRequest> parse_spelling(Arguments arguments,
+                                                             const Index& index,
+                                                             const QueryDefaults& defaults = {});
+
+// Whether any key has the word in one of the fields.
+[[nodiscard]] bool is_in_fields(const Index& index, TermNumber word, TextFields fields);
+
+}  // namespace kvorum::search
