@@ -58,7 +58,7 @@ EntryPtr EntryAccess::allocate(const Fields& fields, bool large, size_t inline_b
   entry->origin_ = fields.stamp.origin.value();
   entry->flags_ = static_cast<uint8_t>(fields.type) | (fields.raw ? Entry::kRaw : 0) |
                   (fields.expiry_ms != 0 ? Entry::kHasExpiry : 0) | (large ? Entry::kLarge : 0);
-  entry->key_length_ = long_key ? Entry::kLongKey : static_cast<uint8_t>(key_size);
+  entry->key_length_ = (long_key ? Entry::kLongKey : key_size) & Entry::kLongKey;
   entry->length_and_access_ = static_cast<uint32_t>(inline_bytes);
 
   char* to = entry->bytes() + Entry::kHeaderBytes;
@@ -213,7 +213,8 @@ void EntryAccess::restamp(Entry& entry, Stamp stamp, bool raw) {
   entry.hlc_ = stamp.hlc.value();
   entry.origin_ = stamp.origin.value();
   // Clients were told that the old value has expired, not the new one.
-  const int kept = entry.flags_ & ~(Entry::kRaw | Entry::kToldExpired);
+  entry.told_expired_ = 0;
+  const int kept = entry.flags_ & ~Entry::kRaw;
   entry.flags_ = static_cast<uint8_t>(kept | (raw ? Entry::kRaw : 0));
   if (entry.type() == ValueType::kHash) {
     set_fields_expire(entry, static_cast<const Collection*>(entry.large())->fields_expire());

@@ -108,8 +108,8 @@ class Entry {
   }
   // A client was told that the key has expired, while the disk was too full for the record that
   // deletes it. It stays expired, even if the clock is set back.
-  bool told_expired() const { return (flags_ & kToldExpired) != 0; }
-  void tell_expired() const { flags_ |= kToldExpired; }
+  bool told_expired() const { return told_expired_ != 0; }
+  void tell_expired() const { told_expired_ = 1; }
 
  private:
   friend class EntryAccess;
@@ -120,13 +120,12 @@ class Entry {
   // fit the header, key, value if inline, KeptHash if the value has one.
   static constexpr size_t kHeaderBytes = 16;
   static constexpr size_t kPointerBytes = 8;  // of the LargeValue
-  static constexpr uint8_t kTypeMask = 0x07;
-  static constexpr uint8_t kFieldsExpire = 0x08;
+  static constexpr uint8_t kTypeMask = 0x0f;
   static constexpr uint8_t kRaw = 0x10;
   static constexpr uint8_t kHasExpiry = 0x20;
   static constexpr uint8_t kLarge = 0x40;
-  static constexpr uint8_t kToldExpired = 0x80;
-  static constexpr uint8_t kLongKey = 0xff;  // in key_length_
+  static constexpr uint8_t kFieldsExpire = 0x80;
+  static constexpr uint8_t kLongKey = 0x7f;  // in key_length_
   static constexpr int kLengthBits = 12;
   static constexpr uint32_t kLengthMask = (1u << kLengthBits) - 1;
 
@@ -187,7 +186,8 @@ class Entry {
   uint64_t hlc_ = 0;
   uint16_t origin_ = 0;
   mutable uint8_t flags_ = 0;
-  uint8_t key_length_ = 0;
+  uint8_t key_length_ : 7 = 0;
+  mutable uint8_t told_expired_ : 1 = 0;
   // Length of an inline value in the low 12 bits, the access bits in the others.
   mutable uint32_t length_and_access_ = 0;
 };
