@@ -33,7 +33,7 @@ struct Table {
                       pubsub_commands(),  scripting_commands(),   access_commands(),
                       server_commands(),  sentinel_commands(),    region_commands(),
                       shard_commands(),   migration_commands(),   json_commands(),
-                      bloom_commands(),   search_commands()}) {
+                      bloom_commands(),   search_commands(),      suggestion_commands()}) {
       for (const Command& row : rows) {
         CHECK(row.name.size() <= kLongestName);
         CHECK(by_name.emplace(row.name, &row).second) << "command listed twice: " << row.name;

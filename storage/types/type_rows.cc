@@ -30,6 +30,6 @@ constexpr TypeRow kSortedSetType =
 // With to_array(), a missing row does not compile.
 constinit const std::array<const TypeRow*, kValueTypeCount> kTypeTable =
     std::to_array({&kStringType, &kHashType, &kSetType, &kListType, &kSortedSetType, &kStreamType,
-                   &kDocumentType, &kFilterType});
+                   &kDocumentType, &kFilterType, &kSuggestionsType});
 
 }  // namespace kvorum::storage

@@ -8,5 +8,6 @@ namespace kvorum::storage {
 extern const TypeRow kStreamType;
 extern const TypeRow kDocumentType;
 extern const TypeRow kFilterType;
+extern const TypeRow kSuggestionsType;
 
 }  // namespace kvorum::storage

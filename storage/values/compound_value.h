@@ -1,4 +1,4 @@
-// A large value that consists of rows: a collection, a stream or a filter. The keyspace changes all
+// A large value that consists of rows, such as a collection or a stream. The keyspace changes all
 // of them in the same way, by bytes that only the type reads. Thread: as LargeValue.
 #pragma once
 

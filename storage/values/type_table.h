@@ -34,6 +34,7 @@ struct TypeRow {
   std::span<const std::string_view> events = {};
   std::string_view encoding = {};        // for OBJECT ENCODING, unless it is built in
   bool redis_can_copy = true;            // by COPY
+  uint32_t first_version = 0;            // of the cluster's format; 0: every running one has it
   const TypeMethods* methods = nullptr;  // null if it is built in
 };
 

@@ -15,9 +15,11 @@ enum class ValueType : uint8_t {
   kSortedSet = 4,
   kStream = 5,
   kDocument = 6,
-  kFilter = 7,  // the last that an entry has room for
+  kFilter = 7,
+  kSuggestions = 8,
 };
-inline constexpr size_t kValueTypeCount = 8;
+inline constexpr size_t kValueTypeCount = 9;
+static_assert(kValueTypeCount <= 16, "entries, snapshots and digests have four bits for a type");
 
 [[nodiscard]] constexpr bool is_known(ValueType type) {
   return static_cast<size_t>(type) < kValueTypeCount;

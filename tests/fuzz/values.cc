@@ -4,6 +4,7 @@
 #include "storage/types/filter/filter_rows.h"
 #include "storage/types/stream/stream.h"
 #include "storage/types/stream/stream_node.h"
+#include "storage/types/suggestions/suggestion_rows.h"
 #include "storage/values/collection.h"
 #include "storage/values/type_methods.h"
 #include "tests/fuzz/edit.h"
@@ -50,6 +51,15 @@ std::string sample_filter(size_t capacity) {
   return rows;
 }
 
+std::string sample_suggestions(size_t count) {
+  std::string rows;
+  for (size_t i = 0; i < count; ++i) {
+    const std::string text = "Text" + std::to_string(1'000'000 + i);  // in rising order
+    storage::append_suggestion_row({text, static_cast<float>(i), i % 2 == 0 ? "" : "value"}, rows);
+  }
+  return rows;
+}
+
 }  // namespace
 
 ValueType any_type(Input& input) {
@@ -61,6 +71,7 @@ std::string sample_value(ValueType type, size_t elements) {
   if (type == ValueType::kStream) return sample_stream(elements);
   if (type == ValueType::kDocument) return "[1.5,\"" + std::string(35 * elements, 'v') + "\"]";
   if (type == ValueType::kFilter) return sample_filter(elements);
+  if (type == ValueType::kSuggestions) return sample_suggestions(elements);
   std::string rows;
   for (size_t i = 0; i < elements; ++i) {
     const std::string name = std::to_string(i);

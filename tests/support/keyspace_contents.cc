@@ -1,10 +1,12 @@
 #include "tests/support/keyspace_contents.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
 #include "storage/types/document/document_edit.h"
+#include "storage/types/suggestions/suggestion_rows.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/filter_model.h"
 
@@ -13,13 +15,28 @@ namespace kvorum::storage {
 namespace {
 
 std::string value_of_set(const Effect& effect) {
-  if (!has_rows(effect.type)) return std::string(effect.value);
+  if (!has_rows(effect.type) || effect.type == ValueType::kSuggestions)
+    return std::string(effect.value);
   if (effect.type == ValueType::kFilter) return model_filter_rows(effect.value);
   return print_rows(effect.type, parse_rows(effect.type, effect.value));
 }
 
-// Empty stands for no value. A change creates neither a document nor a filter.
+std::string suggestions_after_change(std::string_view rows, std::string_view change) {
+  const bool takes = change.front() == static_cast<char>(SuggestionChange::kTake);
+  change.remove_prefix(1);
+  std::map<std::string_view, Suggestion> all;
+  for (Suggestion each; take_suggestion_row(rows, each);) all[each.text] = each;
+  if (takes && all.size() > 1) all.erase(change);
+  for (Suggestion each; !takes && take_suggestion_row(change, each);) all[each.text] = each;
+  std::string changed;
+  for (const auto& [text, each] : all) append_suggestion_row(each, changed);
+  return changed;
+}
+
+// Empty stands for no value. A change creates no document, filter or dictionary of suggestions.
 std::string value_after_change(const Effect& effect, std::string value) {
+  if (effect.type == ValueType::kSuggestions)
+    return value.empty() ? value : suggestions_after_change(value, effect.value);
   if (effect.type == ValueType::kFilter)
     return value.empty() ? value : model_filter_rows(value, effect.value);
   if (effect.type != ValueType::kDocument) return change_rows(effect.type, value, effect.value);

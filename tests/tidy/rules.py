@@ -359,6 +359,7 @@ TYPE_USERS = {
         "server/engine/session/key_waiters.cc",  # readers wait for IDs and groups
         "server/engine/session/transactions.cc",  # WATCH ignores groups
     ],
+    "Suggestions": ["server/commands/suggestions/"],
 }
 
 

@@ -173,6 +173,8 @@ class Judge {
   [[nodiscard]] std::string document() const;
   std::string filter_header();
   std::string filter_bitmap();
+  std::string suggestion_count();
+  [[nodiscard]] std::string suggestions() const;
 
   // A null reply if that command was not sent.
   [[nodiscard]] const Reply& reply(size_t side, size_t index = 0) const {
@@ -242,10 +244,15 @@ std::string Judge::key(bool absolute_expiry, int64_t unix_ms) {
 
 std::string Judge::begin_value() {
   static const std::map<std::string_view, Kind> kFirstProbes = {
-      {"string", Kind::kString},      {"list", Kind::kList},
-      {"hash", Kind::kScan},          {"set", Kind::kScan},
-      {"zset", Kind::kScan},          {"stream", Kind::kEntries},
-      {"ReJSON-RL", Kind::kDocument}, {"MBbloom--", Kind::kFilterHeader}};
+      {"string", Kind::kString},
+      {"list", Kind::kList},
+      {"hash", Kind::kScan},
+      {"set", Kind::kScan},
+      {"zset", Kind::kScan},
+      {"stream", Kind::kEntries},
+      {"ReJSON-RL", Kind::kDocument},
+      {"MBbloom--", Kind::kFilterHeader},
+      {"trietype0", Kind::kSuggestionCount}};
   const auto first = kFirstProbes.find(probe_.type);
   if (first == kFirstProbes.end()) return "cannot compare values of the type " + shown(probe_.type);
   const auto memory_bytes =
@@ -254,7 +261,8 @@ std::string Judge::begin_value() {
   Probe& page = follow_with(first->second);
   page.count = is_small ? kMostPageElements / 4 : 1;
   page.expected_bytes = is_small ? memory_bytes : kPageBytes / (memory_bytes == 0 ? 16 : 1);
-  if (page.kind == Kind::kDocument || page.kind == Kind::kFilterHeader) {
+  if (page.kind == Kind::kDocument || page.kind == Kind::kFilterHeader ||
+      page.kind == Kind::kSuggestionCount) {
     page.expected_bytes = memory_bytes == 0 ? kPageBytes : memory_bytes;
   }
   return {};
@@ -463,6 +471,42 @@ std::string Judge::filter_bitmap() {
   return {};
 }
 
+std::string Judge::suggestion_count() {
+  constexpr int64_t kMostSuggestions = 100'000;  // that kvorum returns
+  if (!is_same(reply(kSource), reply(kCopy)))
+    return contrast("number of suggestions", reply(kSource), reply(kCopy));
+  const int64_t count = reply(kSource).integer;
+  if (count <= 0) return {};
+  Probe& best = follow_with(Kind::kSuggestions);
+  best.count = static_cast<size_t>(std::min(count, kMostSuggestions));
+  best.offset = static_cast<uint64_t>(count) - best.count;
+  best.expected_bytes = probe_.expected_bytes;
+  return {};
+}
+
+// A row is text, score, payload. Servers order equal scores differently, so if some suggestions are
+// left out (`offset`), each server may have picked others among those with the last score.
+std::string Judge::suggestions() const {
+  std::array<std::map<std::string_view, std::pair<double, std::string_view>>, 2> found;
+  for (const size_t side : {kSource, kCopy}) {
+    const std::vector<Reply>& words = reply(side).elements;
+    const auto score_at = [&](size_t i) { return std::strtod(words[i].text.c_str(), nullptr); };
+    for (size_t i = 0; i + 2 < words.size(); i += 3) {
+      if (probe_.offset != 0 && score_at(i + 1) == score_at(words.size() - 2)) break;
+      found[side][words[i].text] = {score_at(i + 1), words[i + 2].text};
+    }
+  }
+  for (const size_t side : {kSource, kCopy}) {
+    const auto& others = found[side == kSource ? kCopy : kSource];
+    for (const auto& [text, facts] : found[side]) {
+      const auto other = others.find(text);
+      if (other == others.end() || other->second != facts)
+        return base::concat("the suggestion ", shown(text, kShownValueBytes), " differs");
+    }
+  }
+  return {};
+}
+
 void add_member_commands(const Probe& probe, bool field_expiry, std::vector<Command>& commands) {
   const auto add_for_all = [&](Command command) {
     command.insert(command.end(), probe.members.begin(), probe.members.end());
@@ -519,6 +563,10 @@ void add_commands(const Probe& probe, size_t side, const BothAbilities& abilitie
       return add({"BF.SCANDUMP", key, "0"});
     case Kind::kFilterBitmap:  // a cursor is an offset plus one
       return add({"BF.SCANDUMP", key, std::to_string(probe.offset + 1)});
+    case Kind::kSuggestionCount:
+      return add({"FT.SUGLEN", key});
+    case Kind::kSuggestions:
+      return add({"FT.SUGGET", key, "", "MAX", count, "WITHSCORES", "WITHPAYLOADS"});
     case Kind::kFunctions:
       if (abilities[side].functions) add({"FUNCTION", "LIST", "WITHCODE"});
       return;
@@ -557,6 +605,10 @@ std::string judge(Probe& probe, const BothReplies& replies, const BothAbilities&
       return answers.filter_header();
     case Kind::kFilterBitmap:
       return answers.filter_bitmap();
+    case Kind::kSuggestionCount:
+      return answers.suggestion_count();
+    case Kind::kSuggestions:
+      return answers.suggestions();
     case Kind::kFunctions:
       break;
   }

@@ -1,7 +1,8 @@
 // A probe is a query for one small part of the data, sent to both servers. Its replies either
 // differ, or lead to the probes for the next parts. No probe reads more than a page of a value,
-// even if the key has changed since the previous probe. The exceptions are documents, which are
-// read whole, and Bloom filters, whose chunks have the size that the server picks. Pure functions.
+// even if the key has changed since the previous probe. The exceptions are documents and
+// suggestions, which are read whole, and Bloom filters, whose chunks have the size that the server
+// picks. Pure functions.
 #pragma once
 
 #include <array>
@@ -35,6 +36,8 @@ struct Probe {
     kDocument,
     kFilterHeader,
     kFilterBitmap,
+    kSuggestionCount,
+    kSuggestions,
     kFunctions,  // has no key
   };
 

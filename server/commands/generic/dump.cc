@@ -3,6 +3,7 @@
 #include "server/commands/collections.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/logged_events.h"
+#include "server/commands/new_types.h"
 #include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
@@ -86,7 +87,7 @@ bool read_payload(CommandContext& context, RdbValue& value) {
   } else if (!status.ok()) {
     context.reply.error("ERR Bad data format");
   }
-  return status.ok();
+  return status.ok() && check_type_is_usable(context, value.type);
 }
 
 // If the restored key has expired already, only deletes the key that is there.

@@ -45,7 +45,8 @@ bool passes(const Command& command, ListFilter filter, std::string_view value) {
       return true;
     case ListFilter::kModule: {
       const ModuleFeature* feature = find_module_feature(&ModuleFeature::listed_as, value);
-      return feature != nullptr && feature->category == command.group;
+      return feature != nullptr &&
+             (feature->category == command.group || feature->category == command.own_categories);
     }
     case ListFilter::kCategory:
       return has_category(command, value);

@@ -201,6 +201,7 @@ std::span<const Command> hyperloglog_commands();
 std::span<const Command> json_commands();
 std::span<const Command> bloom_commands();
 std::span<const Command> search_commands();
+std::span<const Command> suggestion_commands();
 std::span<const Command> generic_commands();
 std::span<const Command> transaction_commands();
 std::span<const Command> connection_commands();

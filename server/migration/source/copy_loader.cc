@@ -34,12 +34,14 @@ constexpr size_t kSourcePartBytes = size_t{256} << 10;
 class CopyEffects final : public PartMaker {
  public:
   CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
-              std::string limit_text, bool skips, std::shared_ptr<CopyLoader::Rest> rest)
+              std::string limit_text, bool skips, uint32_t version,
+              std::shared_ptr<CopyLoader::Rest> rest)
       : file_(std::move(file)),
         input_(*file_),
         databases_(databases),
         limit_text_(std::move(limit_text)),
         skips_(skips),
+        version_(version),
         rest_(std::move(rest)) {}
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
@@ -73,6 +75,10 @@ class CopyEffects final : public PartMaker {
   std::string obstacle() const {
     if (key_.database >= databases_) return limit_text_;
     const storage::RdbValue& value = key_.value;
+    if (const storage::TypeRow& row = type_row(value.type); row.first_version > version_) {
+      return base::concat(row.plural, " need format version ", row.first_version,
+                          ": see MEMBER UPGRADE");
+    }
     if (value.unsupported.empty() || (skips_ && is_of_lacking_type(value))) return {};
     return base::concat(
         "it is ", shown_text(value.unsupported),
@@ -128,7 +134,8 @@ class CopyEffects final : public PartMaker {
   storage::RdbInput input_;
   const uint64_t databases_;
   const std::string limit_text_;
-  const bool skips_;  // source-skip-unsupported
+  const bool skips_;        // source-skip-unsupported
+  const uint32_t version_;  // of the cluster's format
   std::vector<SkippedKey> skipped_;
   const std::shared_ptr<CopyLoader::Rest> rest_;
   std::unique_ptr<storage::RdbReader> reader_;
@@ -144,14 +151,14 @@ CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
       parts_(
           task.host,
           [&files = task.host.file_system(), path, rest = rest_, databases = usable_databases(task),
-           limit_text = database_limit_text(task), skips = task.options.source_skip_unsupported]()
-              -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+           limit_text = database_limit_text(task), skips = task.options.source_skip_unsupported,
+           version = task.cluster.status.version]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
             auto opened = files.open(path, storage::OpenMode::kRead);
             if (!opened.ok()) return opened.status();
             auto file = storage::SequentialFile::open(*std::move(opened));
             if (!file.ok()) return file.status();
             return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text, skips,
-                                                 rest);
+                                                 version, rest);
           }) {}
 
 bool CopyLoader::load_some() {

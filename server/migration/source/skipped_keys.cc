@@ -24,9 +24,9 @@ bool is_command_of_lacking_type(const storage::Keyspace& keyspace, std::string_v
   if (begins("BF."))
     return system_string(keyspace, storage::kSourceServerKey).starts_with("Valkey");
   if (find_command(command) != nullptr) return false;
-  // Arrays, path hashes, vector sets and dictionaries of suggestions.
-  constexpr std::array<std::string_view, 6> kOfLackingTypes = {"AR",   "PH",       "VADD",
-                                                               "VREM", "VSETATTR", "FT.SUG"};
+  // Arrays, path hashes and vector sets.
+  constexpr std::array<std::string_view, 5> kOfLackingTypes = {"AR", "PH", "VADD", "VREM",
+                                                               "VSETATTR"};
   if (std::ranges::any_of(kOfLackingTypes, begins)) return true;
   return name.contains('.') && !begins("FT.") && !begins("JSON.");
 }

@@ -21,6 +21,7 @@ MAY_STOP = {"sort", "zrangestore", "zremrangebylex"}
 NOT_IN_COMMANDS = ("seen-time", "active-time", "iids-duplicates", "iids-added")
 # What only Redis 8 has commands for.
 OF_REDIS_8 = ("idmp-", "pids-", "iids-", "nacked-count")
+OF_SEARCH = ("search", "suggestion")  # groups of commands
 
 
 class CopyTest(MigrationTest):
@@ -34,7 +35,7 @@ class CopyTest(MigrationTest):
         self.origin, self.grammar = self.client(origin), Grammar(self.client(node))
         self.cases, self.failures, self.reported = {}, [], set()
         self.names = [name for name in sorted(self.grammar.docs) if self.origin.knows(name)
-                      and self.grammar.group(name) not in (*PREPARED_OF_MODULES, "search")]
+                      and self.grammar.group(name) not in (*PREPARED_OF_MODULES, *OF_SEARCH)]
         self.given = {"host": ["127.0.0.1"], "port": [self.peer().port]}
 
     def prepare_keys(self, groups=PREPARED):

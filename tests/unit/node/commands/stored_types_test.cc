@@ -1,5 +1,5 @@
-// Documents and filters that random commands have made come out the same through every way in
-// which a value is stored or sent.
+// Documents, filters and suggestions that random commands have made come out the same through every
+// way in which a value is stored or sent.
 #include <map>
 
 #include "base/random_numbers.h"
@@ -29,6 +29,7 @@ class StoredTypes : public ScriptedFixture,
     const std::string text = '"' + std::string(random_.below(3000), 'x') + '"';
     const std::string member = base::concat("$.m", random_.below(4));
     const std::string number = std::to_string(random_.below(100'000));
+    const std::string words = base::concat("s", random_.below(3));
     const Line all[] = {{"JSON.SET", document, "$", R"({"n":1,"a":[]})", "NX"},
                         {"JSON.SET", document, member, text},
                         {"JSON.DEL", document, random_.below(20) == 0 ? "$" : member},
@@ -38,6 +39,10 @@ class StoredTypes : public ScriptedFixture,
                         {"JSON.ARRTRIM", document, "$.a", "1", "3"},
                         {"BF.INSERT", filter, "CAPACITY", "3", "ITEMS", number, text, member},
                         {"BF.LOADCHUNK", filter, std::to_string(3 + random_.below(40)), "\1\2"},
+                        {"FT.SUGADD", words, member, number, "PAYLOAD", text},
+                        {"FT.SUGADD", words, "Word" + number, "0.1", "INCR"},
+                        {"FT.SUGDEL", words, member},
+                        {"COPY", words, "s0", "REPLACE"},
                         {"COPY", document, "d0", "REPLACE"},
                         {"COPY", filter, "f0", "REPLACE"},
                         {"EXPIRE", random_.below(2) == 0 ? document : filter, "1000"}};
@@ -46,7 +51,8 @@ class StoredTypes : public ScriptedFixture,
 
   void SetUp() override {
     check("BF.INSERT long CAPACITY 4000000 ITEMS a b c -> *3 :1 :1 :1");
-    for (int i = 0; i < 300; ++i) run(random_command());
+    check("FT.SUGADD zero a 2 PAYLOAD p -> :1\nFT.SUGADD zero a -2 INCR -> :1");
+    for (int i = 0; i < 400; ++i) run(random_command());
   }
 
   static std::map<std::string, uint64_t> contents(const storage::Keyspace& keyspace,
