@@ -13,10 +13,12 @@
 
 namespace kvorum::search {
 
-absl::StatusOr<QueryRequest> QueryRequestReader::finish(std::vector<Query> filters) {
+absl::StatusOr<QueryRequest> QueryRequestReader::request_for(std::string_view text,
+                                                             std::vector<Query> filters) {
   if (!in_.status().ok()) return in_.status();
   result_.dialect = options_.dialect;
-  absl::StatusOr<WholeQuery> whole = parse_query(text_, definition_, options_);
+  QueryRequest only_options = result_;
+  absl::StatusOr<WholeQuery> whole = parse_query(text, definition_, options_);
   if (!whole.ok()) return whole.status();
   if (VectorQuery* const nearest = whole->nearest.get()) {
     if (nearest->distance_name.empty())
@@ -28,7 +30,14 @@ absl::StatusOr<QueryRequest> QueryRequestReader::finish(std::vector<Query> filte
   result_.nearest = whole->nearest;
   filters.push_back(std::move(whole->query));
   result_.query = join(Query::Kind::kAnd, std::move(filters)).value_or(Query());
-  return std::move(result_);
+  return std::exchange(result_, std::move(only_options));
+}
+
+std::string_view QueryRequestReader::parameter(std::string_view name) {
+  const auto found = options_.parameters.find(name);
+  if (found != options_.parameters.end()) return found->second;
+  in_.fail(base::concat("No such parameter `", excerpt(name), "`"));
+  return {};
 }
 
 void QueryRequestReader::add_distances(const Query& query) {

@@ -1,10 +1,11 @@
-// The query of FT.SEARCH or FT.AGGREGATE, with the options that both have. A request holds pointers
-// into the definition. Pure.
+// The query of FT.SEARCH, FT.AGGREGATE or FT.HYBRID, with their common options. A request holds
+// pointers into the definition. Pure.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -63,7 +64,13 @@ class QueryRequestReader {
   // Fails, with the reason why the next argument is no option.
   void refuse_option();
   // Call it after the last option. A match must also meet the `filters`.
-  absl::StatusOr<QueryRequest> finish(std::vector<Query> filters = {});
+  absl::StatusOr<QueryRequest> finish(std::vector<Query> filters = {}) {
+    return request_for(text_, std::move(filters));
+  }
+  // As finish(), for any query of the command. All have the same options.
+  absl::StatusOr<QueryRequest> request_for(std::string_view text, std::vector<Query> filters = {});
+  // The value that PARAMS gives this name. Fails if there is none.
+  std::string_view parameter(std::string_view name);
 
  private:
   void read_dialect();

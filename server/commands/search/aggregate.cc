@@ -17,15 +17,6 @@
 namespace kvorum::server {
 namespace {
 
-void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
-  using Kind = search::Value::Kind;
-  if (value.kind() == Kind::kNull) return reply.null();
-  if (value.kind() == Kind::kText) return reply.bulk(value.text());
-  if (value.kind() == Kind::kNumber) return reply.bulk(text_of(value));
-  reply.array(value.list().size());
-  for (const search::Value& item : value.list()) reply_aggregated(reply, item.shown());
-}
-
 // Asks the client's node to confirm the reply that is being written. Null if that node is this one,
 // or runs a build that cannot.
 std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
@@ -101,15 +92,7 @@ void AggregateJob::write_row() {
     reply.map(2);
     reply.simple_string("extra_attributes");
   }
-  const size_t mark = reply.begin_map();
-  size_t pairs = 0;
-  pipeline_.visit_row([&](std::string_view name, const search::Value& value) {
-    if (!budget_.may_allocate(2 * value.memory_bytes())) return;
-    reply.bulk(name);
-    reply_aggregated(reply, value);
-    ++pairs;
-  });
-  reply.end_map(mark, pairs);
+  write_properties(reply, pipeline_);
   if (in_maps) {
     reply.simple_string("values");
     reply.array(0);

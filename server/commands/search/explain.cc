@@ -41,6 +41,7 @@ void ft_explain_command(CommandContext& context) {
 void ft_profile_command(CommandContext& context) {
   const absl::StatusOr<QueryCall> call = query_call_of(context.command, context.arguments);
   if (!call.ok()) return context.reply.error(base::view(call.status().message()));
+  if (call->kind == QueryCall::Kind::kHybrid) return ft_hybrid_command(context);
   call->kind == QueryCall::Kind::kSearch ? ft_search_command(context)
                                          : ft_aggregate_command(context);
 }

@@ -30,6 +30,9 @@ void ft_get_command(CommandContext& context);
 void ft_explain_command(CommandContext& context);
 void ft_profile_command(CommandContext& context);
 
+// hybrid.cc
+void ft_hybrid_command(CommandContext& context);
+
 // info.cc
 void ft_info_command(CommandContext& context);
 

@@ -10,8 +10,21 @@
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/search/pattern_job.h"
+#include "storage/search/aggregate/pipeline.h"
 
 namespace kvorum::server {
+namespace {
+
+void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
+  using Kind = search::Value::Kind;
+  if (value.kind() == Kind::kNull) return reply.null();
+  if (value.kind() == Kind::kText) return reply.bulk(value.text());
+  if (value.kind() == Kind::kNumber) return reply.bulk(text_of(value));
+  reply.array(value.list().size());
+  for (const search::Value& item : value.list()) reply_aggregated(reply, item.shown());
+}
+
+}  // namespace
 
 QueryJob::QueryJob(CommandContext& context, uint64_t timeout_ms)
     : SlicedQuery(context.node.tasks(), timeout_ms,
@@ -54,6 +67,18 @@ void QueryJob::reply_or_fail(CommandContext& context) {
   reply(context);
   if (in_maps) context.reply.simple_string("Profile");
   reply_profile(context.reply, *profile_, totals);
+}
+
+void QueryJob::write_properties(resp::ReplyWriter& reply, const search::Pipeline& pipeline) {
+  const size_t mark = reply.begin_map();
+  size_t pairs = 0;
+  pipeline.visit_row([&](std::string_view name, const search::Value& value) {
+    if (!budget_.may_allocate(2 * value.memory_bytes())) return;
+    reply.bulk(name);
+    reply_aggregated(reply, value);
+    ++pairs;
+  });
+  reply.end_map(mark, pairs);
 }
 
 void QueryJob::row_written(size_t elements) {

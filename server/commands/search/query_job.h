@@ -12,6 +12,10 @@
 #include "storage/search/expansions.h"
 #include "storage/search/profile.h"
 
+namespace kvorum::search {
+class Pipeline;
+}  // namespace kvorum::search
+
 namespace kvorum::server {
 
 class QueryJob : public SlicedQuery {
@@ -32,6 +36,8 @@ class QueryJob : public SlicedQuery {
   virtual void reply(CommandContext& context) = 0;
 
   [[nodiscard]] resp::ReplyWriter row_writer() { return {rows_, protocol_}; }
+  // The pipeline's current row, as a map.
+  void write_properties(resp::ReplyWriter& reply, const search::Pipeline& pipeline);
   // Call it after each row, with its elements in the array of a RESP2 reply.
   void row_written(size_t elements);
   [[nodiscard]] size_t row_count() const { return row_count_; }

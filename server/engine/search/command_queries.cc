@@ -1,6 +1,7 @@
 #include "server/engine/search/command_queries.h"
 
 #include "storage/search/aggregate/plan.h"
+#include "storage/search/hybrid/hybrid_plan.h"
 #include "storage/search/request.h"
 #include "storage/search/spelling_request.h"
 
@@ -46,6 +47,11 @@ void visit_queries(const Command& command, resp::Arguments arguments,
   } else if (call.kind == kAggregate) {
     if (const auto plan = search::parse_aggregate(call.arguments, definition, defaults); plan.ok())
       visit(plan->request, nullptr);
+  } else if (call.kind == kHybrid) {
+    if (const auto plan = search::parse_hybrid(call.arguments, definition, defaults); plan.ok()) {
+      visit(plan->text, nullptr);
+      visit(plan->vector, nullptr);
+    }
   } else if (call.kind == kSpelling) {
     if (const auto request = search::parse_spelling(call.arguments, *named.index, defaults);
         request.ok())

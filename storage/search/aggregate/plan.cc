@@ -5,309 +5,58 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "storage/search/aggregate/properties.h"
-#include "storage/search/errors.h"
+#include "storage/search/aggregate/step_reader.h"
 
-namespace kvorum::search::aggregate {
+namespace kvorum::search {
 namespace {
 
-struct ReducerName {
-  std::string_view name;
-  Reducer::Kind kind;
-};
-
-constexpr ReducerName kReducerNames[] = {
-    {"COUNT", Reducer::Kind::kCount},
-    {"COUNT_DISTINCT", Reducer::Kind::kCountDistinct},
-    {"COUNT_DISTINCTISH", Reducer::Kind::kCountDistinct},
-    {"SUM", Reducer::Kind::kSum},
-    {"AVG", Reducer::Kind::kAverage},
-    {"MIN", Reducer::Kind::kMin},
-    {"MAX", Reducer::Kind::kMax},
-    {"STDDEV", Reducer::Kind::kDeviation},
-    {"QUANTILE", Reducer::Kind::kQuantile},
-    {"TOLIST", Reducer::Kind::kToList},
-    {"FIRST_VALUE", Reducer::Kind::kFirstValue},
-    {"RANDOM_SAMPLE", Reducer::Kind::kSample},
-};
-
-std::string_view without_at(std::string_view name) {
-  return name.substr(name.starts_with('@') ? 1 : 0);
-}
-
-// The name that Redis gives the result of a reducer without AS.
-std::string generated_name(std::string_view reducer, Arguments arguments) {
-  std::string name = base::concat("__generated_alias", reducer);
-  for (size_t i = 0; i < arguments.size(); ++i)
-    name += base::concat(i == 0 ? "" : ",", without_at(arguments[i]));
-  return base::lower(name);
-}
-
-class PlanParser {
- public:
-  PlanParser(Arguments arguments, const Definition& definition, const QueryDefaults& defaults)
-      : arguments_(arguments),
-        in_(arguments),
-        query_(in_, definition, defaults),
-        properties_(definition, in_) {}
-
-  absl::StatusOr<AggregatePlan> parse();
-
- private:
-  // These two return false if the next argument is none of theirs.
-  bool read_step();
-  bool read_option();
-
-  void read_load();
-  void read_apply();
-  void read_sort_by();
-  void read_group_by();
-  Reducer take_reducer(std::string& result_name);
-  void read_reducer_arguments(std::string_view name, ArgumentReader& arguments, Reducer& reducer);
-  uint64_t take_positive(std::string_view option);
-  Expression to_expression(std::string_view text);
-  // Fails if the steps so far, with these bytes, are too long. False: there has been an error.
-  bool check_bytes(size_t further);
-  Slot slot_in_pipeline(std::string_view name);
-  // As in Redis, all SORTBY and LIMIT between two GROUPBY make one step.
-  PageStep& page();
-
-  const Arguments arguments_;
-  ArgumentReader in_;
-  QueryRequestReader query_;
-  Properties properties_;
-  AggregatePlan plan_;
-  std::optional<size_t> page_at_;
-  bool has_filter_ = false;  // since the last GROUPBY
-  bool with_count_ = false;
-  size_t steps_ = 0, step_bytes_ = 0, expression_parts_ = 0;
-};
-
-absl::StatusOr<AggregatePlan> PlanParser::parse() {
-  for (base::LongLoop loop; in_.left() > 0; loop.step()) {
-    if (!read_step() && !read_option() && !query_.read_option()) query_.refuse_option();
-    if (steps_ > kMaxAggregateSteps)
-      in_.fail(base::concat("ERR FT.AGGREGATE is limited to ", kMaxAggregateSteps, " steps"));
-  }
-  if (with_count_ && has_filter_) {
-    if (!page_at_.has_value()) page().count = kMaxAggregateLimit;
-    page().counts_all = true;
-  }
-  absl::StatusOr<QueryRequest> request = query_.finish();
-  if (!request.ok()) return request.status();
-  plan_.request = *std::move(request);
-  properties_.finish(plan_);
-  if (!in_.status().ok()) return in_.status();
-  return std::move(plan_);
-}
-
-bool PlanParser::read_step() {
-  const size_t first = in_.position();
-  if (in_.accept("LOAD")) {
-    read_load();
-  } else if (in_.accept("APPLY")) {
-    read_apply();
-  } else if (in_.accept("FILTER")) {
-    has_filter_ = true;
-    plan_.steps.in_order.emplace_back(FilterStep{to_expression(in_.take("APPLY/FILTER"))});
-  } else if (in_.accept("GROUPBY")) {
-    read_group_by();
-  } else if (in_.accept("SORTBY")) {
-    read_sort_by();
-  } else if (in_.accept("LIMIT")) {
-    const Limit limit = query_.take_limit(kMaxAggregateLimit);
-    page().offset = limit.offset;
-    page().count = limit.count;
-  } else {
-    return false;
-  }
-  ++steps_;
-  for (size_t i = first; i < in_.position(); ++i) step_bytes_ += arguments_[i].size();
-  check_bytes(0);
-  return true;
-}
-
-bool PlanParser::check_bytes(size_t further) {
-  if (step_bytes_ + further > kMaxAggregateArgumentBytes) {
-    in_.fail(base::concat("ERR the steps of FT.AGGREGATE are limited to ",
-                          kMaxAggregateArgumentBytes, " bytes"));
-  }
-  return in_.status().ok();
-}
-
-bool PlanParser::read_option() {
-  if (in_.accept("ADDSCORES")) {
-    plan_.with_scores = true;
-    return true;
-  }
-  if (in_.accept("WITHCOUNT")) {
-    with_count_ = true;
-    return true;
-  }
-  if (!in_.accept("WITHCURSOR")) return false;
-  plan_.with_cursor = true;
-  for (base::LongLoop loop;; loop.step()) {
-    if (in_.accept("COUNT")) {
-      plan_.cursor_count = take_positive("COUNT");
-    } else if (in_.accept("MAXIDLE")) {
-      plan_.cursor_idle_ms = std::min(take_positive("MAXIDLE"), kMaxCursorIdleMs);
-    } else {
-      return true;
-    }
-  }
-}
-
-uint64_t PlanParser::take_positive(std::string_view option) {
-  const uint64_t number = in_.take_count(option);
+uint64_t take_cursor_number(ArgumentReader& in, std::string_view option) {
+  const uint64_t number = in.take_count(option);
   if (number == 0)
-    in_.fail(base::concat("Bad arguments for ", option, ": Value is outside acceptable bounds"));
+    in.fail(base::concat("Bad arguments for ", option, ": Value is outside acceptable bounds"));
   return number;
 }
 
-void PlanParser::read_load() {
-  if (in_.accept("*")) return properties_.load_all();
-  for (const NamedField& field : query_.take_fields("LOAD")) {
-    const std::string_view source = without_at(field.source);
-    properties_.load(source, field.name == field.source ? source : field.name);
-  }
-}
-
-Slot PlanParser::slot_in_pipeline(std::string_view name) {
-  return properties_.read(
-      name, base::concat("Property not loaded nor in pipeline: `", excerpt(name), "`"));
-}
-
-Expression PlanParser::to_expression(std::string_view text) {
-  if (!check_bytes(text.size())) return {};
-  absl::StatusOr<Expression> expression = parse_expression(
-      text, [&](std::string_view name) { return slot_in_pipeline(name); }, expression_parts_);
-  if (expression.ok()) return *std::move(expression);
-  in_.fail(base::view(expression.status().message()));
-  return {};
-}
-
-void PlanParser::read_apply() {
-  std::string_view name = in_.take("APPLY/FILTER");
-  Expression expression = to_expression(name);
-  if (in_.accept("AS")) {
-    if (in_.left() == 0) in_.fail("AS needs argument");
-    name = in_.take("AS");
-  }
-  plan_.steps.in_order.emplace_back(ApplyStep{std::move(expression), properties_.write(name)});
-}
-
-PageStep& PlanParser::page() {
-  std::vector<Step>& steps = plan_.steps.in_order;
-  if (!page_at_.has_value()) {
-    page_at_ = steps.size();
-    steps.emplace_back(PageStep{.keys = {}, .count = kDefaultSortedRows});
-  }
-  return std::get<PageStep>(steps[*page_at_]);
-}
-
-void PlanParser::read_sort_by() {
-  std::vector<SortKey> keys;
-  for (ArgumentReader words(in_.take_list("SORTBY")); words.left() > 0 && in_.status().ok();) {
-    const std::string_view word = words.take({});
-    if (!word.starts_with('@'))
-      in_.fail(base::concat("MISSING ASC or DESC after sort field (", excerpt(word), ")"));
-    if (keys.size() == kMaxSortKeys)
-      in_.fail(base::concat("Cannot sort by more than ", kMaxSortKeys, " fields"));
-    const std::string_view name = without_at(word);
-    const std::string error =
-        base::concat("Property `", excerpt(name), "` not loaded nor in schema");
-    keys.push_back({properties_.read(name, error), words.accept_any("ASC DESC") == "DESC"});
-  }
-  if (in_.accept("MAX")) {
-    const uint64_t most = std::min(in_.take_count("MAX"), kMaxAggregateLimit);
-    if (most != 0 && page().count != 0) page().count = most;
-  }
-  if (keys.empty()) return;
-  if (!page().keys.empty())
-    return in_.fail("Multiple SORTBY steps are not allowed. Sort multiple fields in a single step");
-  page().keys = std::move(keys);
-  // An earlier LIMIT moves here, where the keys have been computed.
-  std::vector<Step>& steps = plan_.steps.in_order;
-  const auto at = steps.begin() + static_cast<ptrdiff_t>(*page_at_);
-  std::rotate(at, at + 1, steps.end());
-  page_at_ = steps.size() - 1;
-}
-
-void PlanParser::read_group_by() {
-  GroupStep step;
-  std::vector<std::string> names;
-  const auto has_room = [&] { return in_.status().ok() && names.size() <= kMaxProperties; };
-  for (const std::string_view word : in_.take_list("GROUPBY")) {
-    if (!word.starts_with('@')) {
-      in_.fail(base::concat("Bad arguments for GROUPBY: Unknown property `", excerpt(word),
-                            "`. Did you mean `@", excerpt(word), "`?"));
+void read_cursor_options(ArgumentReader& in, AggregatePlan& plan) {
+  plan.with_cursor = true;
+  for (base::LongLoop loop;; loop.step()) {
+    if (in.accept("COUNT")) {
+      plan.cursor_count = take_cursor_number(in, "COUNT");
+    } else if (in.accept("MAXIDLE")) {
+      plan.cursor_idle_ms = std::min(take_cursor_number(in, "MAXIDLE"), kMaxCursorIdleMs);
+    } else {
+      return;
     }
-    if (!has_room()) break;
-    const std::string& name = names.emplace_back(without_at(word));
-    step.keys.push_back(
-        properties_.read(name, base::concat("No such property `", excerpt(name), "`")));
-  }
-  while (has_room() && in_.accept("REDUCE"))
-    step.reducers.push_back(take_reducer(names.emplace_back()));
-  properties_.begin_groups(names);
-  plan_.steps.in_order.emplace_back(std::move(step));
-  page_at_.reset();
-  has_filter_ = false;
-}
-
-Reducer PlanParser::take_reducer(std::string& result_name) {
-  const std::string_view name = in_.take("REDUCE");
-  const Arguments list = in_.take_list(excerpt(name));
-  const auto* const known = std::ranges::find_if(kReducerNames, [&](const ReducerName& each) {
-    return base::equal_ignoring_case(each.name, name);
-  });
-  if (known == std::end(kReducerNames)) in_.fail(base::concat("No such reducer: ", excerpt(name)));
-  if (!in_.status().ok()) return {};
-  Reducer reducer{.kind = known->kind};
-  ArgumentReader arguments(list);
-  read_reducer_arguments(name, arguments, reducer);
-  if (arguments.left() != 0) {
-    arguments.fail(base::concat("Unknown argument `", excerpt(arguments.take({})), "` for ", name));
-  }
-  if (!arguments.status().ok()) {
-    in_.fail(base::view(arguments.status().message()));
-    return {};
-  }
-  result_name = in_.accept("AS") ? std::string(in_.take("AS")) : generated_name(name, list);
-  return reducer;
-}
-
-void PlanParser::read_reducer_arguments(std::string_view name, ArgumentReader& arguments,
-                                        Reducer& reducer) {
-  if (reducer.kind == Reducer::Kind::kCount) {
-    if (arguments.left() != 0) arguments.fail("Count accepts 0 values only");
-    return;
-  }
-  if (arguments.left() == 0) return arguments.fail(base::concat("Missing arguments for ", name));
-  reducer.input = slot_in_pipeline(without_at(arguments.take(name)));
-  if (reducer.kind == Reducer::Kind::kQuantile) {
-    reducer.quantile = arguments.take_real(name);
-    if (reducer.quantile < 0 || reducer.quantile > 1)
-      arguments.fail("Percentage must be between 0.0 and 1.0");
-    // Redis estimates with this resolution. Here the result is exact.
-    if (arguments.left() != 0) arguments.take_count("<resolution>");
-  } else if (reducer.kind == Reducer::Kind::kSample) {
-    reducer.sample_size = arguments.take_count("<sample size>");
-    if (reducer.sample_size > kMaxSampleSize) arguments.fail("Sample size too large");
-  } else if (reducer.kind == Reducer::Kind::kFirstValue && arguments.accept("BY")) {
-    const Slot by = slot_in_pipeline(without_at(arguments.take("BY")));
-    reducer.by = SortKey{by, arguments.accept_any("ASC DESC") == "DESC"};
   }
 }
 
 }  // namespace
-}  // namespace kvorum::search::aggregate
-
-namespace kvorum::search {
 
 absl::StatusOr<AggregatePlan> parse_aggregate(Arguments arguments, const Definition& definition,
                                               const QueryDefaults& defaults) {
-  return aggregate::PlanParser(arguments, definition, defaults).parse();
+  ArgumentReader in(arguments);
+  QueryRequestReader query(in, definition, defaults);
+  AggregatePlan plan;
+  aggregate::StepReader steps("FT.AGGREGATE", arguments, in, query, definition, plan);
+  bool with_count = false;
+  for (base::LongLoop loop; in.left() > 0; loop.step()) {
+    if (in.accept("ADDSCORES")) {
+      plan.with_scores = true;
+    } else if (in.accept("WITHCOUNT")) {
+      with_count = true;
+    } else if (in.accept("WITHCURSOR")) {
+      read_cursor_options(in, plan);
+    } else if (!steps.read_step() && !query.read_option()) {
+      query.refuse_option();
+    }
+  }
+  if (with_count) steps.count_all_rows();
+  absl::StatusOr<QueryRequest> request = query.finish();
+  if (!request.ok()) return request.status();
+  plan.request = *std::move(request);
+  steps.finish();
+  if (!in.status().ok()) return in.status();
+  return plan;
 }
 
 }  // namespace kvorum::search

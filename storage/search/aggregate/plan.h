@@ -14,7 +14,8 @@ namespace kvorum::search {
 
 struct AggregatePlan {
   QueryRequest request;
-  bool with_scores = false;  // ADDSCORES; without it, Match::score is not read
+  bool with_scores = false;    // ADDSCORES; rows show Match::score
+  bool offers_scores = false;  // steps may name the score, although rows do not show it unasked
   bool with_cursor = false;
   uint64_t cursor_count = kDefaultCursorCount;
   uint64_t cursor_idle_ms = kMaxCursorIdleMs;

@@ -62,6 +62,12 @@ void Properties::load_all() {
   loads_all_ = true;
 }
 
+void Properties::load_key_and_score() {
+  if (is_grouped()) return;
+  load(kKeyProperty, kKeyProperty);
+  load(kScoreProperty, kScoreProperty);
+}
+
 void Properties::begin_groups(const std::vector<std::string>& names) {
   columns_.clear();
   row_sizes_.push_back(0);
@@ -106,7 +112,8 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
   const std::vector<std::string>& distances = plan.request.distance_names;
   if (const auto found = std::ranges::find(distances, wanted.source); found != distances.end())
     return Load{kDistance, wanted.slot, static_cast<size_t>(found - distances.begin())};
-  if (wanted.source == kScoreProperty && plan.with_scores) return Load{kScore, wanted.slot};
+  if (wanted.source == kScoreProperty && (plan.with_scores || plan.offers_scores))
+    return Load{kScore, wanted.slot};
   const bool is_named = !wanted.error_if_unknown.has_value() || loads_all_;
   const bool shows_all = plan.request.dialect >= 3;
   if (const Field* field = definition_.find(wanted.source)) {

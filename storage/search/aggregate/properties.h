@@ -22,6 +22,8 @@ class Properties {
   Slot write(std::string_view name);
   void load(std::string_view source, std::string_view name);
   void load_all();
+  // Does nothing after a GROUPBY.
+  void load_key_and_score();
   // The rows after a GROUPBY have only these properties, in the first slots.
   void begin_groups(const std::vector<std::string>& names);
 

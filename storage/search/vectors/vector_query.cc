@@ -19,17 +19,13 @@ void fail_vector_option(TokenReader& in, std::string_view name, std::string_view
 
 void read_field_and_vector(TokenReader& in, const Token& name, VectorQuery& query) {
   if (name.kind != Token::Kind::kField) in.fail_at(name);
-  query.field = in.field_of(name, FieldType::kVector);
+  const Field* const field = in.field_of(name, FieldType::kVector);
   if (in.peek().kind != Token::Kind::kParameter) in.fail_at(in.peek());
-  query.vector = in.value_of(in.take());
-  if (query.field == nullptr) return;
-  const VectorField& field = query.field->vector;
-  query.ef_runtime = field.ef_runtime;
-  query.epsilon = field.epsilon;
-  if (query.vector.size() == field.bytes()) return;
-  in.fail(base::concat("Error parsing vector similarity query: query vector blob size (",
-                       query.vector.size(), ") does not match index's expected size (",
-                       field.bytes(), ")."));
+  const std::string_view vector = in.value_of(in.take());
+  if (field == nullptr) return;
+  query.use_field(*field);
+  if (const absl::Status status = query.use_vector(vector); !status.ok())
+    in.fail(base::view(status.message()));
 }
 
 std::string take_vector_word(TokenReader& in) {
@@ -39,6 +35,22 @@ std::string take_vector_word(TokenReader& in) {
 }
 
 }  // namespace
+
+void VectorQuery::use_field(const Field& searched) {
+  field = &searched;
+  ef_runtime = searched.vector.ef_runtime;
+  epsilon = searched.vector.epsilon;
+}
+
+absl::Status VectorQuery::use_vector(std::string_view bytes) {
+  if (bytes.size() != field->vector.bytes()) {
+    return absl::InvalidArgumentError(base::concat(
+        "Error parsing vector similarity query: query vector blob size (", bytes.size(),
+        ") does not match index's expected size (", field->vector.bytes(), ")."));
+  }
+  vector = bytes;
+  return absl::OkStatus();
+}
 
 VectorQuery read_nearest(TokenReader& in) {
   VectorQuery query;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "storage/search/definition.h"
 #include "storage/search/query_tokens.h"
 
@@ -15,6 +16,10 @@ class TokenReader;
 
 struct VectorQuery {
   [[nodiscard]] bool is_range() const { return radius.has_value(); }
+  // Also takes the field's defaults for the options.
+  void use_field(const Field& searched);
+  // Fails unless it has the size of the field's vectors. REQUIRES: use_field().
+  [[nodiscard]] absl::Status use_vector(std::string_view bytes);
 
   const Field* field = nullptr;
   std::string vector = {};
