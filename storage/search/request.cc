@@ -19,9 +19,10 @@ class RequestParser {
   absl::StatusOr<Request> parse();
 
  private:
-  // These two return false if the next argument is none of theirs.
+  // These three return false if the next argument is none of theirs.
   bool read_option_of_reply();
   bool read_filter();
+  bool read_highlighting();
 
   void read_sort_by();
   void find_what_is_sorted_by();
@@ -38,12 +39,15 @@ class RequestParser {
 
 absl::StatusOr<Request> RequestParser::parse() {
   for (base::LongLoop loop; in_.left() > 0; loop.step()) {
-    if (!read_option_of_reply() && !query_.read_option() && !read_filter()) query_.refuse_option();
+    if (!read_option_of_reply() && !query_.read_option() && !read_filter() && !read_highlighting())
+      query_.refuse_option();
   }
   absl::StatusOr<QueryRequest> query = query_.finish(std::move(filters_));
   if (!query.ok()) return query.status();
   static_cast<QueryRequest&>(result_) = *std::move(query);
   if (!sort_by_.empty()) find_what_is_sorted_by();
+  if (result_.highlighting.has_value())
+    highlight::check_names(in_, definition_, *result_.highlighting, result_.returned);
   if (!in_.status().ok()) return in_.status();
   return std::move(result_);
 }
@@ -94,6 +98,18 @@ bool RequestParser::read_filter() {
     return false;
   }
   if (filters_.size() > kMaxFilters) in_.fail("ERR too many filters");
+  return true;
+}
+
+bool RequestParser::read_highlighting() {
+  const bool is_highlight = in_.accept("HIGHLIGHT");
+  if (!is_highlight && !in_.accept("SUMMARIZE")) return false;
+  if (!result_.highlighting.has_value()) result_.highlighting.emplace();
+  if (is_highlight) {
+    highlight::read_highlight(in_, definition_, *result_.highlighting);
+  } else {
+    highlight::read_summarize(in_, definition_, *result_.highlighting);
+  }
   return true;
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/search/definition.h"
+#include "storage/search/highlight/options.h"
 #include "storage/search/query_request.h"
 #include "storage/search/search.h"
 
@@ -17,6 +18,7 @@ struct Request : QueryRequest {
   bool with_content = true;
   std::optional<std::vector<NamedField>> returned;  // nullopt: the whole value
   bool with_sort_keys = false;
+  std::optional<highlight::Options> highlighting;  // with HIGHLIGHT or SUMMARIZE
 };
 
 // `arguments`: the query, and the options after it.

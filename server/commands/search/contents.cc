@@ -1,6 +1,7 @@
 #include "server/commands/search/contents.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/long_work.h"
 #include "base/text.h"
@@ -38,10 +39,12 @@ void reply_as_number(resp::ReplyWriter& reply, std::string_view text) {
 
 }  // namespace
 
-SearchContents::SearchContents(const search::Definition& definition, const search::Request& request,
+SearchContents::SearchContents(const search::Index& index, const search::Request& request,
                                search::QueryBudget& budget)
-    : definition_(definition), request_(request), budget_(budget) {
+    : definition_(index.definition()), request_(request), budget_(budget) {
   if (!request.with_content) return;
+  if (request.highlighting.has_value())
+    highlighter_ = std::make_unique<search::highlight::Highlighter>(request, index, budget);
   const search::Field* const sort_by = request.selection.sort_field;
   if (!request.returned.has_value()) {
     for (const std::string& name : request.distance_names) add_column(name, name);
@@ -49,9 +52,14 @@ SearchContents::SearchContents(const search::Definition& definition, const searc
       columns_.push_back({.name = sort_by->name,
                           .in_hash = sort_by->identifier,
                           .path = sort_by->path,
-                          .is_sortable = sort_by->sortable});
+                          .is_sortable = sort_by->sortable,
+                          .named = named_for(sort_by->name, sort_by->name)});
+      // This column then stands for the hash's field, which the schema may have under more names.
+      if (highlighter_ != nullptr && sort_by->name == sort_by->identifier)
+        columns_.back().named = highlighter_->choice().named_identifier(sort_by->identifier);
     }
-    if (definition.is_on_json()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
+    if (definition_.is_on_json())
+      columns_.push_back({.name = "$", .in_hash = {}, .path = {}, .named = named_for("$", "$")});
     return;
   }
   for (const search::NamedField& item : *request.returned) add_column(item.source, item.name);
@@ -67,15 +75,30 @@ void SearchContents::add_column(std::string_view source, std::string_view name) 
     distances_.emplace_back(found - distances.begin(), name);
   } else if (const search::Field* field = definition_.find(source)) {
     columns_.push_back({name, field->identifier, field->path,
-                        field->type == search::FieldType::kNumeric, field->sortable});
+                        field->type == search::FieldType::kNumeric, field->sortable,
+                        named_for(source, name)});
   } else if (source == "__key") {
     name_of_key_ = name;
   } else if (!definition_.is_on_json()) {
-    columns_.push_back({name, source, {}});
+    columns_.push_back({name, source, {}, false, false, named_for(source, name)});
   } else if (source.starts_with('$')) {
     if (absl::StatusOr<json::Path> path = search::parse_field_path(source); path.ok())
-      columns_.push_back({name, {}, *std::move(path)});
+      columns_.push_back({name, {}, *std::move(path), false, false, named_for(source, name)});
   }
+}
+
+search::highlight::Treatment SearchContents::named_for(std::string_view source,
+                                                       std::string_view name) const {
+  if (highlighter_ == nullptr) return {};
+  return highlighter_->choice().named_column(source, name);
+}
+
+void SearchContents::reply_highlighted(resp::ReplyWriter& reply, std::string_view text,
+                                       const search::highlight::Treatment& named) {
+  const search::highlight::Treatment treatment = highlighter_->choice().complete(named);
+  if (!treatment.changes_text()) return reply.bulk(text);
+  const std::string rewritten = highlighter_->rewrite_text(text, treatment);
+  budget_.may_allocate(2 * rewritten.size()) ? reply.bulk(rewritten) : reply.null();
 }
 
 void SearchContents::reply(resp::ReplyWriter& reply, const search::Match& match) {
@@ -95,7 +118,8 @@ void SearchContents::reply(resp::ReplyWriter& reply, const search::Match& match)
   }
   if (name_of_key_.has_value()) {
     reply.bulk(*name_of_key_);
-    reply.bulk(entry.key());
+    const search::highlight::Treatment named = named_for("__key", *name_of_key_);
+    named.has_clause() ? reply_highlighted(reply, entry.key(), named) : reply.bulk(entry.key());
     ++pairs;
   }
   reply.end_map(mark, pairs);
@@ -110,7 +134,12 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
     const std::string_view value = place.row().value;
     if (!budget_.may_allocate(2 * value.size())) break;
     reply.bulk(column.name);
-    column.is_number ? reply_as_number(reply, value) : reply.bulk(value);
+    if (highlighter_ != nullptr &&
+        !(column.is_number && search::stored_number_in(value).has_value())) {
+      reply_highlighted(reply, value, column.named);
+    } else {
+      column.is_number ? reply_as_number(reply, value) : reply.bulk(value);
+    }
     ++pairs;
   }
   if (request_.returned.has_value() || !budget_.may_allocate(2 * hash.entry.value_bytes()))
@@ -122,7 +151,11 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
     if (has_first && row.name == columns_.front().name) continue;
     if (definition_.hides(row.name)) continue;
     reply.bulk(row.name);
-    reply.bulk(row.value);
+    if (highlighter_ == nullptr) {
+      reply.bulk(row.value);
+    } else {
+      reply_highlighted(reply, row.value, highlighter_->choice().named_identifier(row.name));
+    }
     ++pairs;
   }
   return pairs;
@@ -135,7 +168,16 @@ size_t SearchContents::reply_of_document(resp::ReplyWriter& reply, std::string_v
   reply.bulk(column.name);
   const std::string_view first = matches.front().in(document);
   const bool is_single = matches.size() == 1 && json::kind_of(first) != json::Kind::kArray;
-  if (request_.dialect < 3 || (is_single && column.is_sortable)) {
+  const bool is_scalar = request_.dialect < 3 || (is_single && column.is_sortable);
+  if (highlighter_ != nullptr) {
+    const std::string values = highlighter_->rewrite_json(
+        document, std::span(matches).first(is_scalar ? 1 : matches.size()), column.named);
+    if (!budget_.may_allocate(3 * values.size())) {
+      reply.null();
+    } else {
+      is_scalar ? reply_as_scalar(reply, values) : reply.bulk(base::concat("[", values, "]"));
+    }
+  } else if (is_scalar) {
     reply_as_scalar(reply, first);
   } else {
     reply.bulk(search::as_json_array(document, matches, budget_));

@@ -26,7 +26,7 @@ class SearchJob final : public QueryJob {
         request_(std::move(request)),
         search_(request_, request_.selection, index, context.keys.keyspace(), budget_,
                 take_over_patterns(context.session), profile()),
-        contents_(index.definition(), request_, budget_) {}
+        contents_(index, request_, budget_) {}
 
   search::Search& search() { return search_; }
   bool release() override { return search_.release(); }

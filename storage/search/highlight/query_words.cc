@@ -1,0 +1,115 @@
+#include "storage/search/highlight/query_words.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "storage/search/highlight/growth.h"
+
+namespace kvorum::search::highlight {
+namespace {
+
+// The inverse document frequency of the scorer TFIDF: rare words weigh more.
+uint32_t weight_of_term(uint64_t documents, const Index& index) {
+  const uint64_t ratio = (index.size() + 1) / std::max<uint64_t>(documents, 1);
+  return static_cast<uint32_t>(std::bit_width(1 + ratio) - 1);
+}
+
+// As in Redis, "@title:word" also marks the word in other fields. But a word that was cut for
+// plain fields means nothing in those with FOLD, and the other way round.
+TextFields fields_cut_alike(TextFields fields, const Definition& definition) {
+  const TextFields folded = definition.folded_fields, plain = definition.text_fields & ~folded;
+  TextFields alike = 0;
+  if ((fields & folded) != 0) alike |= folded;
+  if ((fields & plain) != 0) alike |= plain;
+  return alike;
+}
+
+}  // namespace
+
+QueryWords::QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget)
+    : definition_(index.definition()), language_(request.language), budget_(budget) {
+  add_query(request.query, index);
+}
+
+void QueryWords::add_query(const Query& query, const Index& index) {
+  if (query.kind == Query::Kind::kNot || !budget_.spend()) return;
+  for (const Query& child : query.children) add_query(child, index);
+  if (query.kind != Query::Kind::kWord) return;
+  const TextFields fields = fields_cut_alike(query.text_fields, definition_);
+  for (const TermPattern& pattern : query.terms) {
+    // A fuzzy word has a few numbers for each of its letters.
+    if (!budget_.may_allocate(sizeof(Pattern) + 16 * pattern.text.size())) return;
+    if (pattern.is_expanded()) {
+      patterns_.emplace_back(pattern, Word{fields, {term_count_++, 1}});
+      continue;
+    }
+    add_exact(pattern.text, fields, index);
+    if (pattern.kind == TermPattern::Kind::kStemmed) add_forms(pattern.text, fields, index);
+  }
+}
+
+void QueryWords::add_exact(std::string_view text, TextFields fields, const Index& index) {
+  const std::optional<TermNumber> number = index.words().find(text);
+  const uint64_t documents = number.has_value() ? index.words().postings(*number).size() : 0;
+  add_word(text, {fields, {term_count_++, weight_of_term(documents, index)}});
+}
+
+// As for scores, the other forms count as one word, and the stem as another.
+void QueryWords::add_forms(std::string_view text, TextFields fields, const Index& index) {
+  const std::string stem(index.stemmer().stem_of(text, language_));
+  if (stem != text) add_exact(stem, fields, index);
+  const TermColumn& column = index.words();
+  uint64_t documents = 0;
+  column.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language) {
+    documents += column.postings(number).size();
+    return budget_.spend(kTreeSteps);
+  });
+  const Word form{fields & definition_.stemmed_fields,
+                  {term_count_++, weight_of_term(documents, index)}};
+  column.visit_with_stem(stem, [&](std::string_view word, TermNumber, Language) {
+    add_word(word, form);
+    return budget_.spend(kTreeSteps);
+  });
+}
+
+void QueryWords::add_word(std::string_view text, const Word& word) {
+  // The table doubles when it is seven eighths full.
+  const bool may_grow = words_.size() == words_.capacity() - words_.capacity() / 8;
+  const size_t slots = may_grow ? 2 * words_.capacity() : 0;
+  if (!budget_.may_allocate(text.size() + slots * (sizeof(std::string) + sizeof(Word)))) return;
+  words_.try_emplace(std::string(text), word).first->second.fields |= word.fields;
+}
+
+std::optional<QueryTerm> QueryWords::term_of(std::string_view word, TextFields field) {
+  const auto found = words_.find(word);
+  if (found != words_.end() && (found->second.fields & field) != 0) return found->second.term;
+  for (Pattern& pattern : patterns_) {
+    if (!budget_.spend()) break;
+    if ((pattern.word.fields & field) != 0 && pattern.scan.matches(word, budget_))
+      return pattern.word.term;
+  }
+  return std::nullopt;
+}
+
+std::vector<Hit> QueryWords::find_in(std::string_view text, const Field& field) {
+  std::vector<Hit> hits;
+  // Cutting copies each word, and the text may be a single one.
+  if (field.bit == 0 || term_count_ == 0 || !budget_.may_allocate(text.size())) return hits;
+  size_t position = 0;
+  for_each_word(text, field.cutting, [&](std::string_view word, std::string_view source) {
+    if (!budget_.spend(4) || definition_.stop_words.has(word, source, field.cutting)) return;
+    ++position;
+    const auto begin = static_cast<size_t>(source.data() - text.data());
+    const size_t end = begin + source.size();
+    const std::optional<QueryTerm> term = term_of(word, field.bit);
+    if (!term.has_value()) return;
+    if (!hits.empty() && begin < hits.back().end) {  // FOLD has made several words of one letter
+      hits.back().end = std::max(hits.back().end, end);
+    } else if (make_room(hits, 1, budget_)) {
+      hits.push_back({begin, end, position, *term});
+    }
+  });
+  return hits;
+}
+
+}  // namespace kvorum::search::highlight

@@ -1,0 +1,58 @@
+// Finds the words of a query in a text. It copies what it needs from the index, which may change
+// while the search pauses. One thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/text.h"
+#include "storage/search/highlight/fragments.h"
+#include "storage/search/index.h"
+#include "storage/search/query_budget.h"
+#include "storage/search/query_request.h"
+#include "storage/search/term_patterns.h"
+
+namespace kvorum::search::highlight {
+
+class QueryWords {
+ public:
+  // The request, the budget and the index's definition outlive it.
+  QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget);
+
+  // In the text's order, and without overlaps.
+  [[nodiscard]] std::vector<Hit> find_in(std::string_view text, const Field& field);
+
+ private:
+  struct Word {
+    TextFields fields = 0;
+    QueryTerm term = {};
+  };
+  struct Pattern {
+    Pattern(const TermPattern& pattern, const Word& found) : scan(pattern), word(found) {}
+
+    PatternScan scan;
+    Word word;
+  };
+
+  void add_query(const Query& query, const Index& index);
+  void add_exact(std::string_view text, TextFields fields, const Index& index);
+  void add_forms(std::string_view text, TextFields fields, const Index& index);
+  void add_word(std::string_view text, const Word& word);
+  [[nodiscard]] std::optional<QueryTerm> term_of(std::string_view word, TextFields field);
+
+  const Definition& definition_;
+  const Language language_;
+  QueryBudget& budget_;
+  absl::flat_hash_map<std::string, Word, base::TextHash, std::equal_to<>> words_;
+  std::deque<Pattern> patterns_;  // a PatternScan cannot move
+  uint32_t term_count_ = 0;
+};
+
+}  // namespace kvorum::search::highlight
