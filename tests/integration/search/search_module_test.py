@@ -16,6 +16,9 @@ from integration.search.drawn_data import draw_hashes, draw_index
 from integration.search.drawn_queries import draw_listing, draw_matching, draw_tag_values
 from integration.search.drawn_scores import (SCORERS, draw_scored_data, draw_scored_search,
                                              scores_in)
+from integration.search.drawn_texts import (corrections_in, draw_dictionaries, draw_highlight,
+                                            draw_spell_check, draw_summary, draw_synonym_search,
+                                            draw_synonyms, draw_texts, groups_in, rows_in)
 from integration.search.server_pair import Case, ServerPair
 
 MODULE = os.environ.get("KVORUM_SEARCH_MODULE")
@@ -71,6 +74,37 @@ class SameAnswers(MigrationTest):
                 self.assertEqual(redis.keys(), kvorum.keys(), (seed, command))
                 for key, score in redis.items():
                     self.assertAlmostEqual(kvorum[key], score, 5, (seed, command, key))
+
+    def assert_same(self, seed, command, read):
+        redis, kvorum = map(read, self.pair.replies(command))
+        self.assertEqual(redis, kvorum, (seed, command))
+
+    def test_highlights_and_summaries(self):
+        for seed in range(SEED, SEED + ROUNDS):
+            rng = random.Random(seed)
+            self.pair.run_all(draw_texts(rng))
+            for draw in (draw_highlight, draw_summary) * 10:
+                self.assert_same(seed, draw(rng), rows_in)
+
+    def test_synonyms(self):
+        for seed in range(SEED, SEED + ROUNDS):
+            rng = random.Random(seed)
+            create, *hashes = draw_texts(rng)
+            # Redis indexes older keys again in the background, and their scores are off then.
+            self.pair.run_all([create, *draw_synonyms(rng), *hashes])
+            self.assert_same(seed, ["FT.SYNDUMP", "i"], groups_in)
+            for _ in range(10):
+                self.assert_same(seed, draw_synonym_search(rng), rows_in)
+
+    def test_spelling(self):
+        for seed in range(SEED, SEED + ROUNDS):
+            rng = random.Random(seed)
+            # In Redis a dictionary may outlive FLUSHALL.
+            names = [f"included{seed}", f"excluded{seed}"]
+            self.pair.run_all([*draw_texts(rng, fields=["t"], options=["NOSTEM"]),
+                               *draw_dictionaries(rng, names)])
+            for _ in range(10):
+                self.assert_same(seed, draw_spell_check(rng, *names), corrections_in)
 
     def test_tags_of_a_field(self):
         self.compare(draw_tag_values, 3)
