@@ -6,9 +6,11 @@
 // hash of its words.
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "base/check.h"
@@ -17,6 +19,8 @@
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/explanation.h"
+#include "storage/search/highlight/highlighter.h"
+#include "storage/search/hybrid/fused_matches.h"
 #include "storage/search/request.h"
 #include "storage/search/search.h"
 #include "storage/search/spell_check.h"
@@ -52,14 +56,34 @@ QueryBudget::Check short_patience() {
   };
 }
 
+void highlight_fuzzed_key(highlight::Highlighter& highlighter, const IndexedValue& stored,
+                          const QueryBudget& budget) {
+  const highlight::FieldChoice& choice = highlighter.choice();
+  if (stored.entry.type() == storage::ValueType::kDocument) {
+    const std::string_view document = stored.entry.string();
+    const std::string text = highlighter.rewrite_json(document, *json::find_matches(document, {}),
+                                                      choice.named_column("$", "$"));
+    CHECK(!budget.status().ok() || json::normalize(text).ok());
+    return;
+  }
+  const storage::Elements fields = stored.entry.elements(stored.hash_seed);
+  for (auto place = fields.begin(); !place.at_end(); place.next()) {
+    std::ignore = highlighter.rewrite_text(
+        place.row().value, choice.complete(choice.named_identifier(place.row().name)));
+  }
+}
+
 void check_fuzzed_query(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
   const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
   if (!request.ok()) return;
   CHECK(explain(*request, index.definition()).value_or("\n").ends_with('\n'));
   QueryBudget budget(short_patience());
   Search search(*request, request->selection, index, keyspace, budget);
+  std::optional<highlight::Highlighter> highlighter;
+  if (request->highlighting.has_value()) highlighter.emplace(*request, index, budget);
   std::set<std::string_view> keys;
   while (search.advance() == Pull::kItem) {
+    if (highlighter.has_value()) highlight_fuzzed_key(*highlighter, search.match().value, budget);
     CHECK(keys.insert(search.match().value.entry.key()).second);
     CHECK(keys.size() <= search.total() && search.total() <= index.size());
   }
@@ -73,6 +97,17 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
   Pipeline pipeline(*plan, search, budget, 1);
   while (pipeline.advance() == Pull::kItem)
     pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });
+}
+
+void run_fuzzed_hybrid(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
+  std::vector<std::string_view> all = {"SEARCH"};
+  all.append_range(arguments);
+  const absl::StatusOr<HybridPlan> plan = parse_hybrid(all, index.definition(), {});
+  if (!plan.ok()) return;
+  QueryBudget budget(short_patience());
+  FusedMatches matches(*plan, index, keyspace, budget);
+  Pipeline pipeline(plan->rows, matches, budget, 1);
+  while (pipeline.advance() == Pull::kItem) CHECK(matches.total() <= index.size());
 }
 
 void run_fuzzed_spell_check(Arguments arguments, const Index& index) {
@@ -113,6 +148,7 @@ void fuzz_search(std::string_view input) {
   arguments.insert(arguments.begin(), lines[1]);
   check_fuzzed_query(arguments, index, keyspace);
   run_fuzzed_aggregate(arguments, index, keyspace);
+  run_fuzzed_hybrid(arguments, index, keyspace);
   run_fuzzed_spell_check(arguments, index);
   check_typed_text(lines[1], index, keyspace);
   for (const std::string_view key : keys) index.update(key, nullptr, maker);
