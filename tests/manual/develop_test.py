@@ -53,6 +53,20 @@ class Develop(ManualTest):
         self.node.restart()
         self.assertIn("product:3", self.node.send("FT.SEARCH products coffee NOCONTENT"))
 
+    @of_page("develop/search-page.md")
+    def test_search_page(self, page):
+        for fragment in ("FT.CREATE", "creme br", "FT.AGGREGATE", "SORTBY price", "HIGHLIGHT",
+                         "FT.SUGADD", "FT.SYNUPDATE", "FT.SPELLCHECK"):
+            self.play(self.node, page[fragment])
+        shown = self.play(self.node, page["FT.PROFILE"])
+        for name in ("Result processors profile", "Iterators profile", "Patterns", "Index", "Rows",
+                     "Time", "Size", "Counter", "Expansions"):
+            self.assertIn(name, shown)
+
+    @of_page("reference/word-lists.md")
+    def test_word_lists(self, page):
+        self.play(self.node, page["FT.SPELLCHECK"])
+
     @of_page("develop/pubsub-caching.md")
     def test_messages(self, page):
         subscriber = self.leader.start("kvorum-cli subscribe news")
