@@ -11,6 +11,7 @@ PYTHON_CHECK = "import celery, redis, rq; assert redis.VERSION >= (7, 4)"
 ARQ_FOLDER = Path(__file__).resolve().parents[2] / "build" / "arq" / "bin"
 ARQ_IS_MISSING = "no python3 with arq; scripts/install-dependencies gets one if micromamba is there"
 REDIS_OM_FOLDER = ARQ_FOLDER.parents[1] / "redis-om" / "bin"
+HYBRID_FOLDER = ARQ_FOLDER.parents[1] / "hybrid-search" / "bin"
 REDIS_OM_IS_MISSING = ARQ_IS_MISSING.replace("arq", "Redis OM")
 REDISVL_IS_MISSING = ARQ_IS_MISSING.replace("arq", "redisvl")
 
@@ -59,6 +60,11 @@ def python_with_redis_om() -> Optional[str]:
 def python_with_redisvl() -> Optional[str]:
     """It shares Redis OM's environment. `rvl` is its program."""
     return python_with_redis_om() if (REDIS_OM_FOLDER / "rvl").exists() else None
+
+
+def python_with_hybrid_search() -> Optional[str]:
+    """redisvl with a redis-py that has FT.HYBRID, which is too new for Redis OM."""
+    return shutil.which("python3", path=HYBRID_FOLDER)
 
 
 def newest_python() -> Versions:
