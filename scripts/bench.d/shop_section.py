@@ -4,6 +4,7 @@ turns, each on one connection."""
 
 import contextlib
 import itertools
+import math
 import random
 import statistics
 import threading
@@ -108,6 +109,14 @@ class Shop:
             if part:
                 self._take_turn(turn, self._encoded([*map(request, part)]), WRITES_IN_A_BATCH,
                                 rates)
+        return rates
+
+    def send(self, requests: Sequence[Request], in_a_batch: int) -> Rates:
+        """Each server gets each request once, and a part of them in each turn."""
+        rates, size = self._no_rates(), math.ceil(len(requests) / self._turns)
+        for turn, at in enumerate(range(0, len(requests), size)):
+            encoded = [*map(encode, requests[at:at + size])]
+            self._take_turn(turn, dict.fromkeys(self._clients, encoded), in_a_batch, rates)
         return rates
 
     def fill_row(self) -> Row:
