@@ -54,6 +54,7 @@ void ReplySender::stop_deferring() {
 
 bool ReplySender::send(Transport& transport) {
   OutputQueue& output = session_->output;
+  had_sent_all_replies_ = false;
   const bool nothing_new = output.sendable().size() == deferred_bytes_;
   if (nothing_new && can_join_later_replies()) return true;
   deferred_bytes_ = 0;
@@ -70,6 +71,8 @@ bool ReplySender::send(Transport& transport) {
     if ((encrypts_ || bytes >= kBytesAtOnce) && !output.sendable().empty())
       return queue_write(transport);
   }
+  had_sent_all_replies_ =
+      output.size() == 0 && session_->forwarding.commands == 0 && !session_->blocked_anywhere();
   return true;
 }
 

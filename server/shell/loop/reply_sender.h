@@ -23,6 +23,9 @@ class ReplySender {
   // Holds back ready replies to send them with later ones, which wait for the log or the leader.
   // The next tick of the InputQueue ends that, by stop_deferring().
   void defer();
+  // True if the last send() has left no reply to wait for. Then the output can only have pushes,
+  // until the next command runs.
+  [[nodiscard]] bool had_sent_all_replies() const { return had_sent_all_replies_; }
   void stop_deferring();
 
  private:
@@ -32,7 +35,7 @@ class ReplySender {
   Server& server_;
   const bool encrypts_;
   Session* session_ = nullptr;
-  bool awaits_tick_ = false;
+  bool awaits_tick_ = false, had_sent_all_replies_ = false;
   size_t deferred_bytes_ = 0, writing_bytes_ = 0;
 };
 
