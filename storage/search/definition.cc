@@ -53,6 +53,7 @@ class DefinitionParser {
   [[nodiscard]] bool is_at_field() const;
   bool accept_unless_field(std::string_view option);
   bool read_option_of_type(Field& field);
+  bool read_fold(Field& field);
   void find_path(Field& field);
   void add(Field field);
 
@@ -108,7 +109,8 @@ bool DefinitionParser::read_new_option() {
   } else if (in_.accept(kLeastStampOption)) {
     const auto stamp = base::parse_integer<uint64_t>(in_.take(kLeastStampOption));
     if (!stamp.has_value()) in_.fail("Invalid stamp");
-    result_.least_stamp = storage::Hlc{stamp.value_or(0)};
+    if (result_.least_stamp == storage::Hlc{0})  // the first one counts
+      result_.least_stamp = storage::Hlc{stamp.value_or(0)};
   } else {
     return false;
   }
@@ -142,7 +144,7 @@ void DefinitionParser::read_field() {
                                field.case_sensitive || result_.is_on_json();
     } else if (in_.accept("NOINDEX")) {
       field.no_index = true;
-    } else {
+    } else if (!read_fold(field)) {
       break;
     }
   }
@@ -196,9 +198,6 @@ bool DefinitionParser::read_option_of_type(Field& field) {
     field.with_suffix_trie = true;
   } else if (text && in_.accept("NOSTEM")) {
     field.no_stem = true;
-  } else if (text && !is_at_field() && in_.accept("FOLD")) {
-    field.cutting = Cutting::kFolded;
-    result_.new_feature = "FOLD";
   } else if (text && accept_unless_field("WEIGHT")) {
     field.weight = in_.take_real("weight");
   } else if (text && accept_unless_field("PHONETIC")) {
@@ -215,8 +214,15 @@ bool DefinitionParser::read_option_of_type(Field& field) {
       field.separator = separator.front();
     }
   } else {
-    return false;
+    return read_fold(field);
   }
+  return true;
+}
+
+bool DefinitionParser::read_fold(Field& field) {
+  if (field.type != FieldType::kText || is_at_field() || !in_.accept("FOLD")) return false;
+  field.cutting = Cutting::kFolded;
+  result_.new_feature = "FOLD";
   return true;
 }
 
@@ -350,7 +356,7 @@ bool only_adds_fields(std::string_view index, std::string_view before, std::stri
   const auto added =
       altered.fields | std::views::drop(decode_definition(index, before)->fields.size());
   return !altered.filter.has_value() || std::ranges::none_of(added, [&](const Field& field) {
-    return altered.filter->contains(base::concat("@", field.name));
+    return without_escapes(*altered.filter).contains(base::concat("@", field.name));
   });
 }
 

@@ -1,14 +1,14 @@
 #include "storage/search/dictionaries.h"
 
 #include "base/text.h"
-#include "storage/search/unicode.h"
+#include "storage/search/folding.h"
 
 namespace kvorum::search {
 
 std::string Dictionary::member_for(std::string_view written) const {
-  const std::string lower = to_lower(written);
-  if (lower == written) return list_ + lower;
-  return base::concat(list_, lower, std::string_view("\0", 1), written);
+  const std::string folded = fold_words(written);
+  if (folded == written) return list_ + folded;
+  return base::concat(list_, folded, std::string_view("\0", 1), written);
 }
 
 void Dictionary::visit_from(std::string_view first, Visit visit) const {

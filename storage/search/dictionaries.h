@@ -1,5 +1,5 @@
 // The dictionaries of FT.SPELLCHECK: one list (word_lists.h) for each in storage::kDictionariesKey.
-// A word is stored in lower case, by which it is found. If it was written otherwise, a zero byte
+// A word is stored folded (folding.h), and is found so. If it was written otherwise, a zero byte
 // and that form follow. A view, valid until that key changes. One thread.
 #pragma once
 
@@ -13,7 +13,7 @@ namespace kvorum::search {
 
 class Dictionary {
  public:
-  using Visit = absl::FunctionRef<bool(std::string_view lower, std::string_view written)>;
+  using Visit = absl::FunctionRef<bool(std::string_view folded, std::string_view written)>;
 
   Dictionary(const WordLists& all, std::string_view name) : all_(all), list_(list_name({name})) {}
 
@@ -24,7 +24,7 @@ class Dictionary {
   }
   // REQUIRES: the word has no zero byte.
   [[nodiscard]] std::string member_for(std::string_view written) const;
-  // Visits the words by their lower case, from `first` on, until it gets false.
+  // Visits the words by their folded forms, from `first` on, until it gets false.
   void visit_from(std::string_view first, Visit visit) const;
 
  private:

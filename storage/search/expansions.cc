@@ -14,6 +14,15 @@ const TermColumn& column_of(const Query& query, const Index& index) {
                                            : index.missing_fields();
 }
 
+bool is_too_wide(const Query& query, const Index& index) {
+  if (query.origin != Query::Origin::kExpansion || query.kind != Query::Kind::kWord) return false;
+  const TermPattern& pattern = query.terms.front();
+  const bool is_wildcard = pattern.kind == TermPattern::Kind::kWildcard;
+  return (is_wildcard || pattern.is_prefix) &&
+         index.words().count_with_prefix(is_wildcard ? fixed_prefix_of(pattern.text)
+                                                     : pattern.text) > kMaxCompletions;
+}
+
 absl::Status too_many_expansions() {
   return absl::OutOfRangeError(base::concat("ERR the patterns of a query may match at most ",
                                             kMaxExpansions, " words and tags"));
@@ -25,6 +34,7 @@ Expansions::Expansions(Index& index, QueryBudget& budget) : IndexReader(budget),
 
 void Expansions::add_patterns(const Query& query) {
   for (const Query& child : query.children) add_patterns(child);
+  if (is_too_wide(query, index_)) return;
   for (const TermPattern& pattern : query.terms) {
     if (!pattern.is_expanded()) continue;
     const auto [known, is_new] = columns_[&column_of(query, index_)].patterns.try_emplace(pattern);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/search/errors.h"
+#include "storage/search/folding.h"
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
 #include "storage/search/unicode.h"
@@ -162,6 +163,7 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
                                  TermColumn& column) {
   cell_.clear();
   uint64_t length = 0;
+  base::LongLoop loop;
   for (const Field& field : definition.fields) {
     if (field.bit == 0 || std::ranges::contains(failures_, field.number, &Failure::field)) continue;
     const auto weight = static_cast<uint64_t>(std::clamp(field.weight, 1.0, double{kMaxWeight}));
@@ -169,12 +171,21 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
       storage::append_varint(value_mark({weight, field.bit}), cell_);
       if (value.empty() && field.index_empty) add_term({}, column, cell_);
       size_t words = 0;
+      std::string accented;  // as cells
       for_each_word(value, field.cutting, [&](std::string_view word, std::string_view source) {
         if (definition.stop_words.has(word, source, field.cutting)) return;
         storage::append_row({.name = word}, storage::RowTail::kNothing, waiting_words_);
+        if (field.cutting == Cutting::kFolded && !field.no_stem) {
+          if (const std::string form = accented_form(word, source); !form.empty())
+            storage::append_row({.name = form}, storage::RowTail::kNothing, accented);
+        }
         if (++words % TermTable::kMaxPrefetched == 0) add_waiting_words(column);
       });
       add_waiting_words(column);
+      // As a value of their own, so that they lie in no phrase.
+      if (!accented.empty()) storage::append_varint(value_mark({weight, field.bit}), cell_);
+      for (Cells forms(accented); !forms.at_end(); loop.step())
+        add_term(forms.next(), column, cell_);
       length += words * weight;
     });
   }

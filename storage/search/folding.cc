@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "base/long_work.h"
+#include "base/text.h"
 #include "storage/search/unicode.h"
 
 namespace kvorum::search {
@@ -41,8 +42,8 @@ bool is_mark(utf8proc_int32_t letter) {
   return category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME;
 }
 
-// True for decomposed Latin and Greek letters, and for digits.
-bool loses_marks(utf8proc_int32_t letter) { return letter < 0x400; }
+// True for decomposed Latin and Greek letters and for digits, and as "ё" is mostly typed "е".
+bool loses_marks(utf8proc_int32_t letter) { return letter < 0x400 || letter == 0x435; }
 
 void append_spelling(utf8proc_int32_t letter, CodePoints& word) {
   const auto* const known = std::ranges::find(kSpellings, static_cast<char32_t>(letter),
@@ -106,6 +107,13 @@ void for_each_folded_word(std::string_view text, VisitWord visit) {
       visit(lower, run);
     }
   }
+}
+
+std::string accented_form(std::string_view word, std::string_view source) {
+  if (base::equal_ignoring_case(word, source)) return {};
+  std::string lower = to_lower(source);
+  if (lower == word) lower.clear();
+  return lower;
 }
 
 std::string fold_words(std::string_view text) {

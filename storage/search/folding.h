@@ -13,5 +13,8 @@ namespace kvorum::search {
 void for_each_folded_word(std::string_view text, VisitWord visit);
 // The same words, with a blank between them.
 [[nodiscard]] std::string fold_words(std::string_view text);
+// Stemmers go by accents, as in the Spanish ending "-ación". So a field with FOLD also has each
+// word as it is written, in lower case. Empty if that is the folded word.
+[[nodiscard]] std::string accented_form(std::string_view word, std::string_view source);
 
 }  // namespace kvorum::search

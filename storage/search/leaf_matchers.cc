@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/search/expansions.h"
 #include "storage/search/term_matcher.h"
 #include "storage/search/vectors/range_matcher.h"
 
@@ -154,7 +155,8 @@ std::unique_ptr<Matcher> make_leaf_matcher(const Query& query, QueryContext& con
   using enum Query::Kind;
   const bool can_match =
       context.budget.spend() && (query.field == nullptr || !query.field->no_index);
-  switch (can_match ? query.kind : kNothing) {
+  const Query::Kind kind = is_too_wide(query, context.index) ? kEverything : query.kind;
+  switch (can_match ? kind : kNothing) {
     case kWord:
     case kTag:
     case kMissing:

@@ -23,6 +23,7 @@ class Profile {
     size_t expanded_terms = 0;
     int64_t us = 0;
     std::list<Part> parts = {};
+    const VectorQuery* nearest = nullptr;  // the KNN whose filter it is
   };
 
   explicit Profile(std::function<int64_t()> stopwatch_us)
@@ -33,6 +34,8 @@ class Profile {
   // Returns the matcher that `make` gives for the query, inside one that measures it.
   std::unique_ptr<Matcher> measure(const Query& query, const QueryContext& context,
                                    absl::FunctionRef<std::unique_ptr<Matcher>()> make);
+  // For the search that was measured last.
+  void note_nearest(const VectorQuery& nearest) { queries_.back().nearest = &nearest; }
   // One for each search.
   [[nodiscard]] const std::list<Part>& queries() const { return queries_; }
 

@@ -189,6 +189,9 @@ void set_attribute(TokenReader& in, const Attribute& attribute, Query& query) {
     in.fail(not_supported("$phonetic"));
   }
   if (!valid) fail_attribute(in, attribute);
+  if (query.origin == Query::Origin::kCuttings && name != "weight") {
+    for (Query& child : query.children) set_attribute(in, attribute, child);
+  }
 }
 
 // A parameter with $text among its attributes.

@@ -90,6 +90,10 @@ bool QueryRequestReader::read_option() {
     const std::string_view format = in_.take("FORMAT");
     if (!base::equal_ignoring_case(format, "STRING"))
       in_.fail(not_supported(base::concat("FORMAT ", excerpt(format))));
+  } else if (in_.accept("EXPANDER")) {
+    // Each of Redis's own names stands for stems and synonyms here.
+    if (in_.accept_any("DEFAULT SYNONYM SBSTEM").empty())
+      in_.fail(not_supported(base::concat("EXPANDER ", excerpt(in_.take("EXPANDER")))));
   } else {
     return in_.accept("WITHCOUNT") || in_.accept("WITHOUTCOUNT");  // the count is always exact
   }
@@ -175,7 +179,7 @@ std::vector<NamedField> QueryRequestReader::take_fields(std::string_view option)
 }
 
 void QueryRequestReader::refuse_option() {
-  const std::string_view absent = in_.accept_any("WITHPAYLOADS PAYLOAD EXPLAINSCORE EXPANDER");
+  const std::string_view absent = in_.accept_any("WITHPAYLOADS PAYLOAD EXPLAINSCORE");
   if (!absent.empty()) return in_.fail(not_supported(absent));
   const size_t position = in_.position();
   in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "` at position ", position,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/prefetch.h"
+#include "storage/search/profile.h"
 #include "storage/search/vectors/range_matcher.h"
 
 namespace kvorum::search {
@@ -48,6 +49,7 @@ Search::Search(const QueryRequest& request, const Selection& selection, Index& i
   if (selection_.alike_in.has_value() && request.nearest == nullptr)
     alike_.emplace(*selection_.alike_in, index.documents(), values_, budget);
   if (request.nearest == nullptr) return;
+  if (profile != nullptr) profile->note_nearest(*request.nearest);
   const VectorColumn& column = index.vectors(*request.nearest->field);
   vectors_ = &column.store();
   if (!GraphWalk::is_worth_it(column, *request.nearest, matcher_->estimate())) return;

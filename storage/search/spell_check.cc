@@ -1,13 +1,41 @@
 #include "storage/search/spell_check.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/errors.h"
+#include "storage/search/folding.h"
 #include "storage/search/matcher.h"
+#include "storage/search/unicode.h"
 
 namespace kvorum::search {
+namespace {
+
+// False also for the accented form of a word (folding.h), which would repeat the folded one.
+bool is_correction_in(const Index& index, WordInFields word, QueryBudget& budget) {
+  const std::string_view text = index.words().text_of(word.term);
+  TextFields fields = word.fields;
+  if (const TextFields folded = index.definition().folded_fields;
+      folded != 0 && fold_words(text) != text)
+    fields &= ~folded;
+  if ((fields & index.definition().text_fields) == 0) return false;
+  for (PostingList::Cursor cursor(index.words().postings(word.term), 0);
+       !cursor.at_end() && budget.spend(); cursor.skip(1)) {
+    const Posting posting = cursor.run().front();
+    TextFields own = unsigned{posting.fields};
+    if (!posting.has_occurrences()) {
+      const TermCell words = index.documents()[posting.document].words();
+      budget.spend(words.bytes.size() / 8);
+      own = words.occurrences_of(word.term).fields;
+    }
+    if ((own & fields) != 0) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 SpellCheck::SpellCheck(const SpellingRequest& request, const Index& index,
                        const WordLists& dictionaries, uint64_t hash_seed, QueryBudget& budget,
@@ -25,26 +53,31 @@ SpellCheck::SpellCheck(const SpellingRequest& request, const Index& index,
   dictionaries_ = WordLists(copy_.get(), hash_seed);
   QueryContext context{index, {}, budget, Scorer({}, index), expansions};
   for (const Query& query : request.unknown.query.children) {
-    if (!budget.status().ok() || is_excluded(query.terms.front().text)) continue;
-    Unknown& unknown = unknown_.emplace_back(query.terms.front());
+    const TermPattern& fuzzy = query.terms.front();
+    std::string folded = fold_words(fuzzy.text);
+    if (!budget.status().ok() || is_excluded(folded)) continue;
+    Unknown& unknown = unknown_.emplace_back(
+        fuzzy.text, TermPattern{fuzzy.kind, std::move(folded), fuzzy.distance});
     std::vector<WordInFields> near;
     make_matcher(query, context)->list_words(near);
     for (const auto& [fields, term] : near) {
       const std::string_view word = index.words().text_of(term);
-      if (!budget.may_allocate(128 + word.size()) || !is_in_fields(index, term, fields)) continue;
+      if (!budget.may_allocate(128 + word.size()) ||
+          !is_correction_in(index, {fields, term}, budget))
+        continue;
       unknown.corrections.emplace(
           word, index.words().postings(term).size() / static_cast<double>(index.size()));
     }
   }
 }
 
-bool SpellCheck::is_excluded(std::string_view word) const {
+bool SpellCheck::is_excluded(std::string_view folded_word) const {
   bool found = false;
   for (size_t i = 0; i < request_.excluded.size() && !found; ++i) {
     budget_.spend(kTreeSteps);
     Dictionary(dictionaries_, request_.excluded[i])
-        .visit_from(word, [&](std::string_view lower, std::string_view) {
-          found = lower == word;
+        .visit_from(folded_word, [&](std::string_view folded, std::string_view) {
+          found = folded == folded_word;
           return false;
         });
   }
@@ -54,15 +87,16 @@ bool SpellCheck::is_excluded(std::string_view word) const {
 bool SpellCheck::search_dictionary(const Dictionary& dictionary, Unknown& unknown) {
   std::string_view current;
   const auto terms = [&](std::string_view first, TermColumn::VisitTerm visit) {
-    dictionary.visit_from(first, [&](std::string_view lower, std::string_view written) {
+    dictionary.visit_from(first, [&](std::string_view folded, std::string_view written) {
       current = written;
-      return visit(lower, 0);
+      return visit(folded, 0);
     });
   };
   return scan_->proceed(
-      terms, /*may_pause=*/true, budget_, [&](std::string_view lower, TermNumber) {
+      terms, /*may_pause=*/true, budget_, [&](std::string_view folded, TermNumber) {
         if (++dictionary_words_ > kMaxExpansions) budget_.fail(too_many_expansions());
-        if (budget_.may_allocate(128 + current.size()) && !unknown.corrections.contains(lower))
+        if (budget_.may_allocate(128 + current.size()) && !unknown.corrections.contains(folded) &&
+            !unknown.corrections.contains(to_lower(current)))
           unknown.corrections.emplace(current, 0);
       });
 }
@@ -71,7 +105,7 @@ bool SpellCheck::proceed(Visit visit) {
   for (; !unknown_.empty(); unknown_.pop_front(), searched_dictionaries_ = dictionary_words_ = 0) {
     Unknown& unknown = unknown_.front();
     for (; searched_dictionaries_ < request_.included.size(); ++searched_dictionaries_) {
-      if (!scan_.has_value()) scan_.emplace(unknown.word);
+      if (!scan_.has_value()) scan_.emplace(unknown.folded);
       const Dictionary dictionary(dictionaries_, request_.included[searched_dictionaries_]);
       if (!search_dictionary(dictionary, unknown)) return false;
       scan_.reset();
@@ -81,7 +115,7 @@ bool SpellCheck::proceed(Visit visit) {
     for (const auto& [word, score] : unknown.corrections) corrections.push_back({word, score});
     std::ranges::stable_sort(corrections, std::greater(), &Correction::score);
     budget_.spend(kStepsPerLookup * (1 + corrections.size()));
-    visit(unknown.word.text, corrections);
+    visit(unknown.word, corrections);
   }
   return true;
 }

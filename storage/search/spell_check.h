@@ -41,11 +41,12 @@ class SpellCheck {
 
  private:
   struct Unknown {
-    const TermPattern& word;
+    std::string_view word;
+    TermPattern folded;                                           // for the dictionaries
     std::map<std::string, double, std::less<>> corrections = {};  // with their scores
   };
 
-  [[nodiscard]] bool is_excluded(std::string_view word) const;
+  [[nodiscard]] bool is_excluded(std::string_view folded_word) const;
   // False: it has paused.
   bool search_dictionary(const Dictionary& dictionary, Unknown& unknown);
 

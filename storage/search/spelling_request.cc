@@ -1,8 +1,8 @@
 #include "storage/search/spelling_request.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/long_work.h"
 #include "base/text.h"
 
@@ -22,13 +22,12 @@ class UnknownWords {
   void add(const std::string& word, TextFields fields);
 
   const Index& index_;
+  absl::flat_hash_map<std::string, size_t> places_;  // in `all`
 };
 
 void UnknownWords::add(const std::string& word, TextFields fields) {
-  const auto same =
-      std::ranges::find_if(all, [&](const Query& each) { return each.terms.front().text == word; });
-  if (same != all.end()) {
-    same->text_fields |= fields;
+  if (const auto [place, is_new] = places_.try_emplace(word, all.size()); !is_new) {
+    all[place->second].text_fields |= fields;
   } else {
     all.push_back({.kind = Query::Kind::kWord,
                    .terms = {{TermPattern::Kind::kFuzzy, word}},
@@ -52,9 +51,7 @@ void UnknownWords::add_those_of(const Query& query) {
   if (query.kind != Query::Kind::kWord) return;
   const TermPattern& word = query.terms.front();
   if (word.is_expanded() || word.text.empty() || word.text.size() > kMaxPatternBytes) return;
-  const std::optional<TermNumber> known = index_.words().find(word.text);
-  if (!known.has_value() || !is_in_fields(index_, *known, query.text_fields))
-    add(word.text, query.text_fields);
+  if (!index_.words().find(word.text).has_value()) add(word.text, query.text_fields);
 }
 
 void read_dictionary(ArgumentReader& in, SpellingRequest& request) {
@@ -68,20 +65,6 @@ void read_dictionary(ArgumentReader& in, SpellingRequest& request) {
 }
 
 }  // namespace
-
-bool is_in_fields(const Index& index, TermNumber word, TextFields fields) {
-  base::LongLoop loop;
-  for (PostingList::Cursor cursor(index.words().postings(word), 0); !cursor.at_end();
-       cursor.skip(1), loop.step()) {
-    const Posting posting = cursor.run().front();
-    const TextFields own =
-        posting.has_occurrences()
-            ? TextFields(unsigned{posting.fields})
-            : index.documents()[posting.document].words().occurrences_of(word).fields;
-    if ((own & fields) != 0) return true;
-  }
-  return false;
-}
 
 absl::StatusOr<SpellingRequest> parse_spelling(Arguments arguments, const Index& index,
                                                const QueryDefaults& defaults) {

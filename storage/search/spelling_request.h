@@ -22,7 +22,4 @@ struct SpellingRequest {
                                                              const Index& index,
                                                              const QueryDefaults& defaults = {});
 
-// Whether any key has the word in one of the fields.
-[[nodiscard]] bool is_in_fields(const Index& index, TermNumber word, TextFields fields);
-
 }  // namespace kvorum::search

@@ -30,7 +30,7 @@ std::vector<std::string> Synonyms::of_word(std::string_view word, Cutting cuttin
   if (lists_.set() == nullptr || std::max(index_.size(), word.size()) > kMaxListedWordBytes)
     return words;
   const auto add_word = [&](std::string_view each) {
-    words.push_back(cutting == Cutting::kFolded ? fold_words(each) : std::string(each));
+    words.emplace_back(each);
     return true;
   };
   const auto add_group = [&](std::string_view group) {

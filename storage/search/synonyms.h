@@ -28,8 +28,8 @@ class Synonyms {
   // The index's own name, not an alias, outlives it.
   Synonyms(const storage::Keyspace& keyspace, std::string_view index);
 
-  // The words of all groups that have this word, sorted; none if it is in no group. With kFolded
-  // they are as fold_words() gives them.
+  // The words of all groups that have this word, sorted; none if it is in no group. With kFolded,
+  // `word` is as fold_words() gives it, but the result is not.
   [[nodiscard]] std::vector<std::string> of_word(std::string_view word, Cutting cutting) const;
   // Visits each pair. Those of one word come together.
   void visit(absl::FunctionRef<void(std::string_view word, std::string_view group)> each) const;
@@ -38,7 +38,7 @@ class Synonyms {
   [[nodiscard]] absl::StatusOr<std::vector<std::string>> members_to_add(
       std::string_view group, std::span<const std::string_view> words) const;
   // Of all members of this index.
-  [[nodiscard]] WordLists::Range range() const { return lists_.range_of(list_name({index_})); }
+  [[nodiscard]] RowRange range() const { return lists_.range_of(list_name({index_})); }
 
  private:
   WordLists lists_;

@@ -10,6 +10,7 @@
 #include "base/long_work.h"
 #include "base/prefetch.h"
 #include "base/text.h"
+#include "storage/search/word_lists.h"
 
 namespace kvorum::search {
 
@@ -147,6 +148,10 @@ std::string TermColumn::stem_row_name(std::string_view word, Language language) 
   const std::string_view stem = stemmer_->stem_of(word, language);
   const std::array<char, 2> middle = {'\0', static_cast<char>(language)};
   return stem == word ? std::string() : base::concat(stem, std::string_view(middle), word);
+}
+
+uint64_t TermColumn::count_with_prefix(std::string_view prefix) const {
+  return range_with_prefix(dictionary_, prefix).count;
 }
 
 void TermColumn::visit_from(std::string_view first, VisitTerm visit) const {

@@ -46,6 +46,7 @@ class TermColumn {
   [[nodiscard]] bool has(TermNumber term) const { return postings(term).size() != 0; }
   // REQUIRES: a document has the term.
   [[nodiscard]] std::string_view text_of(TermNumber term) const { return terms_[term].view(); }
+  [[nodiscard]] uint64_t count_with_prefix(std::string_view prefix) const;
   // Visits in the order of the terms.
   void visit_from(std::string_view first, VisitTerm visit) const;
   // Visits a word once for each language in which it has this stem, but not the stem itself.

@@ -41,7 +41,13 @@ bool matches_wildcard(std::string_view pattern, std::string_view text, QueryBudg
   return pattern.find_first_not_of('*') == std::string_view::npos;
 }
 
-// All terms that match begin so.
+// A byte that is no UTF-8 counts as a letter, but may also begin a longer letter in the next term.
+bool is_stray_byte(std::string_view letter) {
+  return letter.size() == 1 && static_cast<unsigned char>(letter[0]) >= 0x80;
+}
+
+}  // namespace
+
 std::string fixed_prefix_of(std::string_view wildcard) {
   std::string prefix;
   for (; !wildcard.empty() && wildcard[0] != '*' && wildcard[0] != '?'; wildcard.remove_prefix(1)) {
@@ -50,13 +56,6 @@ std::string fixed_prefix_of(std::string_view wildcard) {
   }
   return prefix;
 }
-
-// A byte that is no UTF-8 counts as a letter, but may also begin a longer letter in the next term.
-bool is_stray_byte(std::string_view letter) {
-  return letter.size() == 1 && static_cast<unsigned char>(letter[0]) >= 0x80;
-}
-
-}  // namespace
 
 // Compares terms with a fuzzy word by Levenshtein's distance, a row for each letter of the term.
 class PatternScan::FuzzyWord {

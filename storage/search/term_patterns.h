@@ -12,6 +12,9 @@
 
 namespace kvorum::search {
 
+// All terms that match the wildcard begin so.
+[[nodiscard]] std::string fixed_prefix_of(std::string_view wildcard);
+
 class PatternScan {
  public:
   // As TermColumn::visit_from().

@@ -40,9 +40,10 @@ std::string_view TokenReader::value_of(const Token& token, size_t most_bytes) {
   return {};
 }
 
-void TokenReader::count_synonyms(size_t words) {
-  if ((synonyms_ += words) > kMaxQueryTokens)
-    fail(base::concat("ERR the words of a query may have at most ", kMaxQueryTokens, " synonyms"));
+bool TokenReader::count_word() {
+  if (++words_ == kMaxQueryWords + 1)
+    fail(base::concat("ERR a query is limited to ", kMaxQueryWords, " words, with their synonyms"));
+  return words_ <= kMaxQueryWords;
 }
 
 double TokenReader::take_number() {

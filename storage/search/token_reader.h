@@ -50,8 +50,8 @@ class TokenReader {
   // The value of a parameter; of another token its contents.
   // Of a parameter, only the first `most_bytes` count.
   std::string_view value_of(const Token& token, size_t most_bytes = SIZE_MAX);
-  // Fails if the query has too many synonyms with these.
-  void count_synonyms(size_t words);
+  // Call it for each word or pattern that enters the query. False: there are too many.
+  bool count_word();
   // Takes a number, or a parameter that has one.
   double take_number();
   // The field that the token names. Null if the index has no such field of this type. That is an
@@ -70,7 +70,7 @@ class TokenReader {
   const std::string_view query_;
   const std::vector<Token> tokens_;
   size_t next_ = 0;
-  size_t parameter_bytes_ = 0, synonyms_ = 0;
+  size_t parameter_bytes_ = 0, words_ = 0;
   absl::Status status_;
 };
 

@@ -12,6 +12,18 @@ std::string list_name(std::initializer_list<std::string_view> parts) {
   return name;
 }
 
+RowRange range_with_prefix(const storage::Elements& rows, std::string_view prefix) {
+  const auto rank_of = [&](std::string_view name) {
+    const storage::Elements::Place place = rows.lower_bound(name);
+    return place.at_end() ? rows.size() : rows.rank_of(place);
+  };
+  const uint64_t rank = rank_of(prefix);
+  std::string after(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+  if (after.empty()) return {rank, rows.size() - rank};
+  after.back() = static_cast<char>(static_cast<unsigned char>(after.back()) + 1);
+  return {rank, rank_of(after) - rank};
+}
+
 WordLists::WordLists(const storage::Keyspace& keyspace, std::string_view key)
     : set_(keyspace.find(storage::kSystemDatabase, key)), hash_seed_(keyspace.hash_seed()) {
   if (set_ != nullptr && set_->type() != storage::ValueType::kSortedSet) set_ = nullptr;
@@ -36,18 +48,8 @@ void WordLists::visit(std::string_view list, std::string_view first,
   }
 }
 
-WordLists::Range WordLists::range_of(std::string_view list) const {
-  if (set_ == nullptr) return {};
-  const storage::Elements members = set_->elements(hash_seed_);
-  const auto rank_of = [&](std::string_view name) {
-    const storage::Elements::Place place = members.lower_bound(name);
-    return place.at_end() ? members.size() : members.rank_of(place);
-  };
-  std::string after(list.substr(0, list.find_last_not_of('\xff') + 1));
-  if (after.empty()) return {0, members.size()};
-  after.back() = static_cast<char>(static_cast<unsigned char>(after.back()) + 1);
-  const uint64_t rank = rank_of(list);
-  return {rank, rank_of(after) - rank};
+RowRange WordLists::range_of(std::string_view list) const {
+  return set_ == nullptr ? RowRange() : range_with_prefix(set_->elements(hash_seed_), list);
 }
 
 }  // namespace kvorum::search

@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 
 namespace kvorum::storage {
+class Elements;
 class Entry;
 class Keyspace;
 }  // namespace kvorum::storage
@@ -20,12 +21,14 @@ namespace kvorum::search {
 // The parts as rows. So the first parts alone name all lists that begin with them.
 [[nodiscard]] std::string list_name(std::initializer_list<std::string_view> parts);
 
+struct RowRange {
+  uint64_t rank = 0, count = 0;
+};
+// Of the rows whose names begin so. REQUIRES: they are sorted by name.
+[[nodiscard]] RowRange range_with_prefix(const storage::Elements& rows, std::string_view prefix);
+
 class WordLists {
  public:
-  struct Range {
-    uint64_t rank = 0, count = 0;
-  };
-
   WordLists() = default;
   // `set`: null if there are no lists.
   WordLists(const storage::Entry* set, uint64_t hash_seed) : set_(set), hash_seed_(hash_seed) {}
@@ -37,7 +40,7 @@ class WordLists {
   void visit(std::string_view list, std::string_view first,
              absl::FunctionRef<bool(std::string_view word)> each) const;
   // Of the list's members in the set. The empty name gives all.
-  [[nodiscard]] Range range_of(std::string_view list) const;
+  [[nodiscard]] RowRange range_of(std::string_view list) const;
 
  private:
   const storage::Entry* set_ = nullptr;

@@ -1,6 +1,8 @@
 #include "storage/search/word_queries.h"
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -50,7 +52,8 @@ bool is_stop_word(const TokenReader& in, std::string_view word, std::string_view
   return !in.options.keeps_stop_words && in.definition.stop_words.has(word, source, cutting);
 }
 
-Query leaf_of(TermPattern term, TextFields fields, Query::Origin origin = {}) {
+Query leaf_of(TokenReader& in, TermPattern term, TextFields fields, Query::Origin origin = {}) {
+  if (!in.count_word()) return {};
   Query leaf{.kind = Query::Kind::kWord, .origin = origin, .text_fields = fields};
   leaf.terms.push_back(std::move(term));
   return leaf;
@@ -63,7 +66,7 @@ QueryPart phrase_in(TokenReader& in, CutFields where, auto cut) {
   cut(where.cutting, [&](std::string_view word, std::string_view source) {
     if (words.size() == kMaxQueryTokens) return in.fail("ERR a phrase is too long");
     if (!is_stop_word(in, word, source, where.cutting))
-      words.push_back(leaf_of({.text = std::string(word)}, where.fields));
+      words.push_back(leaf_of(in, {.text = std::string(word)}, where.fields));
   });
   return join(Query::Kind::kAnd, std::move(words), {.slop = 0, .in_order = true});
 }
@@ -74,28 +77,46 @@ void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
   if (in.options.verbatim || !in.status().ok()) return;
   Query synonyms{
       .kind = Query::Kind::kWord, .origin = Query::Origin::kExpansion, .text_fields = where.fields};
-  for (std::string& each : in.options.synonyms.of_word(word, where.cutting)) {
-    in.count_synonyms(1 + static_cast<size_t>(std::ranges::count(each, ' ')));
-    if (where.cutting == Cutting::kPlain || !each.contains(' ')) {
-      synonyms.terms.push_back({.text = std::move(each)});
-    } else if (QueryPart phrase = phrase_in(in, where, [&](Cutting cutting, VisitWord visit) {
-                 for_each_word(each, cutting, visit);
-               })) {
-      ways.emplace_back(*std::move(phrase)).origin = Query::Origin::kExpansion;
-    }
+  std::set<TermPattern> single_words;
+  for (const std::string& each : in.options.synonyms.of_word(word, where.cutting)) {
+    QueryPart cut = phrase_in(
+        in, where, [&](Cutting cutting, VisitWord visit) { cut_query_word(each, cutting, visit); });
+    if (!cut.has_value()) continue;
+    single_words.insert_range(cut->terms);
+    cut->origin = Query::Origin::kExpansion;
+    if (cut->kind == Query::Kind::kAnd) ways.push_back(*std::move(cut));
   }
+  synonyms.terms.assign_range(single_words);
   if (!synonyms.terms.empty()) ways.push_back(std::move(synonyms));
 }
 
 // The word with its forms, and its synonyms.
-std::vector<Query> ways_to_match(TokenReader& in, std::string_view word, CutFields where) {
+std::vector<Query> ways_to_match(TokenReader& in, std::string_view word, std::string_view source,
+                                 CutFields where) {
+  using enum TermPattern::Kind;
   const bool stems = !in.options.verbatim && (where.fields & in.definition.stemmed_fields) != 0;
   std::vector<Query> ways;
-  ways.push_back(
-      leaf_of({stems ? TermPattern::Kind::kStemmed : TermPattern::Kind::kExact, std::string(word)},
-              where.fields));
+  ways.push_back(leaf_of(in, {stems ? kStemmed : kExact, std::string(word)}, where.fields));
+  if (stems && where.cutting == Cutting::kFolded) {
+    if (std::string form = accented_form(word, source); !form.empty())
+      ways.push_back(
+          leaf_of(in, {kStemmed, std::move(form)}, where.fields, Query::Origin::kExpansion));
+  }
   add_synonyms(in, word, where, ways);
   return ways;
+}
+
+// For text such as "t-shirt", which is cut into `words`, but may be a synonym as a whole.
+QueryPart with_synonyms_of_whole(TokenReader& in, std::string_view text, TextFields fields,
+                                 std::vector<Query> words) {
+  QueryPart all = join(Query::Kind::kAnd, std::move(words), in.options.nearness);
+  if (!all.has_value()) return all;
+  std::vector<Query> ways;
+  ways.push_back(*std::move(all));
+  for (const CutFields& where : by_cutting(in.definition, fields))
+    add_synonyms(in, where.cutting == Cutting::kPlain ? to_lower(text) : fold_words(text), where,
+                 ways);
+  return join(Query::Kind::kOr, std::move(ways));
 }
 
 // Text without a word must not vanish from a pattern. No folded word has a blank.
@@ -127,17 +148,19 @@ int allowed_typos(std::string_view word) {
   return letters < kLettersForOne ? 0 : letters < kLettersForTwo ? 1 : 2;
 }
 
-Query completions_of(std::string_view word, TextFields fields) {
-  return leaf_of({TermPattern::Kind::kWildcard, literal_in_wildcard(word) + "*"}, fields,
+Query completions_of(TokenReader& in, std::string_view word, TextFields fields) {
+  return leaf_of(in, {TermPattern::Kind::kWildcard, literal_in_wildcard(word) + "*"}, fields,
                  Query::Origin::kExpansion);
 }
 
 // The ways add up, so the word as it was typed scores above its completions and corrections.
-Query typed_word(TokenReader& in, std::string_view word, CutFields where, Typing typing) {
-  std::vector<Query> ways = ways_to_match(in, word, where);
-  if (typing.completes_last_word) ways.push_back(completions_of(word, where.fields));
+Query typed_word(TokenReader& in, std::string_view word, std::string_view source, CutFields where,
+                 Typing typing) {
+  std::vector<Query> ways = ways_to_match(in, word, source, where);
+  if (typing.completes_last_word) ways.push_back(completions_of(in, word, where.fields));
   if (const int typos = typing.allows_typos ? allowed_typos(word) : 0; typos != 0) {
-    ways.push_back(leaf_of({.kind = TermPattern::Kind::kFuzzy,
+    ways.push_back(leaf_of(in,
+                           {.kind = TermPattern::Kind::kFuzzy,
                             .text = std::string(word),
                             .distance = typos,
                             .allows_swaps = true,
@@ -154,8 +177,8 @@ struct TypedPart {
   bool is_alone = false;  // no part before it has a word to look for
 };
 
-// A stop word is left out, unless it is being typed and there is nothing else to look for: "the"
-// begins "thermos", but "lord of the" must not need such a word.
+// Stop words are left out. A last word that may become one only raises scores, as "lord of th"
+// must not need a word like "thermos". If there is nothing else to look for, it has to match.
 QueryPart typed_words(TokenReader& in, const TypedPart& part, CutFields where) {
   std::vector<std::pair<std::string, std::string_view>> cut;
   for_each_word(part.source, where.cutting, [&](std::string_view word, std::string_view source) {
@@ -165,13 +188,37 @@ QueryPart typed_words(TokenReader& in, const TypedPart& part, CutFields where) {
   for (const auto& [word, source] : cut) {
     Typing typing = part.typing;
     typing.completes_last_word &= &word == &cut.back().first && source.end() == part.source.end();
-    if (!is_stop_word(in, word, source, where.cutting)) {
-      words.push_back(typed_word(in, word, where, typing));
-    } else if (typing.completes_last_word && part.is_alone && words.empty()) {
-      words.push_back(completions_of(word, where.fields));
+    const bool stops = is_stop_word(in, word, source, where.cutting);
+    if (stops && !typing.completes_last_word) continue;
+    Query query = stops ? completions_of(in, word, where.fields)
+                        : typed_word(in, word, source, where, typing);
+    if (typing.completes_last_word && !(part.is_alone && words.empty()) &&
+        in.definition.stop_words.has_one_that_begins(word)) {
+      words.push_back({.kind = Query::Kind::kOptional, .children = {std::move(query)}});
+    } else {
+      words.push_back(std::move(query));
     }
   }
   return join(Query::Kind::kAnd, std::move(words));
+}
+
+// The parts of what is typed between two blanks.
+std::vector<Query> typed_parts(TokenReader& in, std::string_view text, TextFields fields,
+                               Typing typing, bool is_alone) {
+  std::vector<Query> parts;
+  for_each_word(text, Cutting::kPlain, [&](std::string_view, std::string_view source) {
+    TypedPart part{source, typing, is_alone && parts.empty()};
+    part.typing.completes_last_word &= source.end() == text.end();
+    // A dash, or a stop word of FOLD, must not then be needed in the plain fields.
+    bool is_left_out = false;
+    QueryPart words = unite_cuttings(in.definition, fields, [&](CutFields where) {
+      QueryPart own = typed_words(in, part, where);
+      is_left_out |= !own.has_value();
+      return own;
+    });
+    if (!is_left_out) parts.push_back(*std::move(words));
+  });
+  return parts;
 }
 
 }  // namespace
@@ -181,12 +228,14 @@ QueryPart query_of_word(TokenReader& in, std::string_view word, TextFields field
     std::vector<Query> words;
     size_t count = 0;
     cut_query_word(word, where.cutting, [&](std::string_view each, std::string_view source) {
-      if (++count > kMaxQueryTokens) return in.fail("ERR a word has too many parts");
-      if (!is_stop_word(in, each, source, where.cutting))
-        words.push_back(*join(Query::Kind::kOr, ways_to_match(in, each, where)));
+      ++count;
+      if (in.status().ok() && !is_stop_word(in, each, source, where.cutting))
+        words.push_back(*join(Query::Kind::kOr, ways_to_match(in, each, source, where)));
     });
     // Only stop words vanish. Other text that is no word must not widen the query.
-    return count == 0 ? Query() : join(Query::Kind::kAnd, std::move(words));
+    if (count == 0) return Query();
+    return count == 1 ? join(Query::Kind::kAnd, std::move(words))
+                      : with_synonyms_of_whole(in, word, where.fields, std::move(words));
   });
 }
 
@@ -200,7 +249,7 @@ Query query_of_pattern(TokenReader& in, const TermPattern& pattern, TextFields f
     } else {
       own.text = fold_part_of_pattern(own.text);
     }
-    return leaf_of(std::move(own), where.fields);
+    return leaf_of(in, std::move(own), where.fields);
   });
 }
 
@@ -226,21 +275,24 @@ Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fie
     text = text.substr(0, start_of_letter(text, kMaxTypedBytes));
     typing.completes_last_word = true;
   }
-  std::vector<Query> parts;
-  for_each_word(text, Cutting::kPlain, [&](std::string_view, std::string_view source) {
-    TypedPart part{source, typing, parts.empty()};
-    part.typing.completes_last_word &= source.end() == text.end();
-    // A dash, or a stop word of FOLD, must not then be needed in the plain fields.
-    bool is_left_out = false;
-    QueryPart words = unite_cuttings(in.definition, fields, [&](CutFields where) {
-      QueryPart own = typed_words(in, part, where);
-      is_left_out |= !own.has_value();
-      return own;
-    });
-    if (!is_left_out) parts.push_back(*std::move(words));
-  });
-  return join(Query::Kind::kAnd, std::move(parts), in.options.nearness)
-      .value_or(Query{.kind = Query::Kind::kEverything});
+  std::vector<Query> all;
+  for (const std::string_view between_blanks : base::split(text, " ")) {
+    Typing own = typing;
+    own.completes_last_word &= between_blanks.end() == text.end();
+    std::vector<Query> parts = typed_parts(in, between_blanks, fields, own, all.empty());
+    if (!fold_words(between_blanks).contains(' ')) {
+      all.append_range(parts | std::views::as_rvalue);
+    } else if (QueryPart whole =
+                   with_synonyms_of_whole(in, between_blanks, fields, std::move(parts))) {
+      all.push_back(*std::move(whole));
+    }
+  }
+  if (!all.empty()) return *join(Query::Kind::kAnd, std::move(all), in.options.nearness);
+  // Someone who looks for an emoji expects no results, unlike someone who has typed a bracket.
+  const bool is_ascii = std::ranges::all_of(
+      text, [](char c) { return absl::ascii_isascii(static_cast<unsigned char>(c)); });
+  if (!is_ascii && fold_words(text).empty()) return {};
+  return {.kind = Query::Kind::kEverything, .weight = 0};
 }
 
 }  // namespace kvorum::search

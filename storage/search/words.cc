@@ -45,12 +45,20 @@ StopWords::StopWords(std::span<const std::string> words) {
     longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(),
                          folded_.insert(fold_words(word)).first->size()});
   }
+  sorted_.append_range(words_);
+  sorted_.append_range(folded_);
+  std::ranges::sort(sorted_);
+}
+
+bool StopWords::has_one_that_begins(std::string_view text) const {
+  const auto next = std::ranges::lower_bound(sorted_, text, std::less<std::string_view>());
+  return next != sorted_.end() && next->starts_with(text);
 }
 
 // The stop word "für" also stops "fur", but "the" does not stop the French "thé".
 bool StopWords::has_folded(std::string_view word, std::string_view source) const {
-  return folded_.contains(word) && (base::equal_ignoring_case(word, source) ||
-                                    words_.contains(to_lower(source)) || to_lower(source) == word);
+  return folded_.contains(word) &&
+         (accented_form(word, source).empty() || words_.contains(to_lower(source)));
 }
 
 StopWords StopWords::of_english() {

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
@@ -34,12 +35,16 @@ class StopWords {
            (cutting == Cutting::kPlain ? words_.contains(word) : has_folded(word, source));
   }
 
+  // Whether the text is one of them, or the beginning of one, as it is or folded.
+  [[nodiscard]] bool has_one_that_begins(std::string_view text) const;
+
  private:
   using Set = absl::flat_hash_set<std::string, base::TextHash, std::equal_to<>>;
 
   [[nodiscard]] bool has_folded(std::string_view word, std::string_view source) const;
 
   Set words_, folded_;
+  std::vector<std::string> sorted_;  // both
   size_t longest_ = 0;
 };
 

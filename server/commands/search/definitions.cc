@@ -19,6 +19,8 @@
 namespace kvorum::server {
 namespace {
 
+constexpr storage::Hlc kFirstStamp{1};  // 0 means that a definition has none yet
+
 std::string obstacle_to_indexes(CommandContext& context) {
   Node& node = context.node;
   if (context.session.database != storage::kIndexedDatabase)
@@ -58,6 +60,12 @@ void ft_create_command(CommandContext& context) {
   if (!definition.ok()) return context.reply.error(base::view(definition.status().message()));
   if (!check_index_rights(context, definition, kReadsKey)) return;
   if (!check_features(context, *definition)) return;
+  // All keys of a record have one stamp, so those before the index could not be told from the rest.
+  if (definition->skips_initial_scan && context.session.inside.any() &&
+      context.node.log().record_open() && !context.node.clock().replays()) {
+    return context.reply.error(
+        "ERR SKIPINITIALSCAN must come before the other writes of a transaction or script");
+  }
   if (context.node.index_upkeep().indexes().all().size() >= search::kMaxIndexes)
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
@@ -73,13 +81,17 @@ void ft_alter_command(CommandContext& context) {
   if (named == nullptr) return context.reply.error("Unknown index name");
   if (!check_index_rights(context, named->definition, kReadsKey)) return;
   search::ArgumentReader in(context.arguments.subspan(2));
-  in.accept("SKIPINITIALSCAN");  // a rebuild would read the new fields of all keys anyway
+  // As in Redis, without this word the index gets the keys that it has skipped at its creation.
+  const bool ends_skipping = !in.accept("SKIPINITIALSCAN") && named->definition.ok() &&
+                             named->definition->least_stamp > kFirstStamp;
   if (!in.accept("SCHEMA")) in.fail("ALTER must be followed by SCHEMA");
   if (!in.accept("ADD")) in.fail("Unknown action passed to ALTER SCHEMA");
   if (in.left() == 0) in.fail("No fields provided");
   if (!in.status().ok()) return context.reply.error(base::view(in.status().message()));
-  const absl::StatusOr<std::string> altered =
-      search::with_more_fields(named->name, named->stored, context.arguments.last(in.left()));
+  const absl::StatusOr<std::string> altered = search::with_more_fields(
+      named->name,
+      ends_skipping ? search::with_least_stamp(named->stored, kFirstStamp) : named->stored,
+      context.arguments.last(in.left()));
   if (altered.ok()) {
     if (!check_features(context, *search::decode_definition(named->name, *altered))) return;
     put_system_field(context, storage::kIndexesKey, named->name, *altered);
@@ -116,7 +128,7 @@ void ft_dropindex_command(CommandContext& context) {
     delete_indexed_keys(context, *named);
     if (context.keys.refused()) return context.reply.error(kNoRoomToWork);
   }
-  const search::WordLists::Range synonyms = defaults_for(context, *named).synonyms.range();
+  const search::RowRange synonyms = defaults_for(context, *named).synonyms.range();
   take_system_members(context.keys, storage::kSynonymsKey, synonyms.rank, synonyms.count);
   std::vector<std::string> names = {named->name};
   for (const auto& [alias, index] : context.node.index_upkeep().indexes().aliases()) {

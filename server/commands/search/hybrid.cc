@@ -28,7 +28,19 @@ class HybridJob final : public QueryJob {
 
  private:
   bool proceed() override;
-  void reply(CommandContext& context) override;
+  // Unlike the other searches, it has the same pairs in both protocols.
+  void reply(CommandContext& context) override {
+    context.reply.map(kPairs);
+    reply_pairs(context);
+  }
+  void reply_before_profile(CommandContext& context) override {
+    const bool in_maps = context.reply.protocol() == resp::Protocol::kResp3;
+    in_maps ? context.reply.map(kPairs + 1) : context.reply.array(2 * kPairs + 1);
+    reply_pairs(context);
+  }
+  void reply_pairs(CommandContext& context);
+
+  static constexpr size_t kPairs = 4;
 
   const search::HybridPlan plan_;
   search::FusedMatches matches_;
@@ -45,9 +57,7 @@ bool HybridJob::proceed() {
   return pull == search::Pull::kEnd;
 }
 
-// Unlike the other searches, it has the same shape in both protocols.
-void HybridJob::reply(CommandContext& context) {
-  context.reply.map(4);
+void HybridJob::reply_pairs(CommandContext& context) {
   context.reply.simple_string("total_results");
   context.reply.integer(static_cast<int64_t>(pipeline_.total()));
   context.reply.simple_string("results");

@@ -60,35 +60,61 @@ void reply_stage(resp::ReplyWriter& reply, std::string_view name, int64_t us, ui
   map.count("Counter", count);
 }
 
-void reply_shard(resp::ReplyWriter& reply, const search::Profile& profile,
-                 const ProfileTotals& totals) {
+void add_tree(ReplyMap& map, const ProfiledPart& root) {
+  resp::ReplyWriter& reply = map.add("Iterators profile");
+  base::LongLoop loop;
+  if (root.nearest == nullptr) return reply_part(reply, root, loop);
+  ReplyMap nearest(reply);
+  nearest.text("Type", "VECTOR");
+  nearest.text("Term", base::concat("KNN ", root.nearest->count, " @", root.nearest->field->name));
+  reply_part(nearest.add("Child iterator"), root, loop);
+}
+
+void add_total(ReplyMap& map, const ProfileTotals& totals) {
+  map.real("Total profile time", in_milliseconds(totals.patterns_us + totals.search_us));
+  map.text("Warning", "None");
+}
+
+void add_stages(ReplyMap& map, const search::Profile& profile, const ProfileTotals& totals) {
   ProfiledPart all{profile.queries().front().query};
   for (const ProfiledPart& each : profile.queries()) {
     all.us += each.us;
     all.judged += each.judged;
     all.expanded_terms += each.expanded_terms;
   }
-  ReplyMap map(reply);
-  map.real("Total profile time", in_milliseconds(totals.patterns_us + totals.search_us));
-  map.text("Warning", "None");
-  map.add("Iterators profile");
-  if (profile.queries().size() > 1) reply.array(profile.queries().size());
-  base::LongLoop loop;
-  for (const ProfiledPart& each : profile.queries()) reply_part(reply, each, loop);
-  map.add("Result processors profile").array(3);
+  resp::ReplyWriter& reply = map.add("Result processors profile");
+  reply.array(3);
   reply_stage(reply, "Patterns", totals.patterns_us, all.expanded_terms);
   reply_stage(reply, "Index", all.us, all.judged);
   reply_stage(reply, "Rows", std::max<int64_t>(totals.search_us - all.us, 0), totals.rows);
 }
 
+void reply_shard(resp::ReplyWriter& reply, const search::Profile& profile,
+                 const ProfileTotals& totals) {
+  ReplyMap map(reply);
+  if (profile.queries().size() == 1) {
+    add_total(map, totals);
+    add_tree(map, profile.queries().front());
+    return add_stages(map, profile, totals);
+  }
+  for (const ProfiledPart& root : profile.queries()) {
+    ReplyMap side(map.add(&root == &profile.queries().front() ? "SEARCH" : "VSIM"));
+    add_tree(side, root);
+  }
+}
+
 }  // namespace
 
+// As in Redis, the totals of FT.HYBRID's two searches are those of the coordinator.
 void reply_profile(resp::ReplyWriter& reply, const search::Profile& profile,
                    const ProfileTotals& totals) {
   ReplyMap map(reply);
   map.add("Shards").array(1);
   reply_shard(reply, profile, totals);
-  map.add("Coordinator").map(0);
+  ReplyMap coordinator(map.add("Coordinator"));
+  if (profile.queries().size() == 1) return;
+  add_total(coordinator, totals);
+  add_stages(coordinator, profile, totals);
 }
 
 }  // namespace kvorum::server

@@ -60,13 +60,17 @@ void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job
 void QueryJob::reply_or_fail(CommandContext& context) {
   if (!status().ok()) return context.reply.error(base::view(status().message()));
   if (profile_ == nullptr) return reply(context);
-  const bool in_maps = protocol_ == resp::Protocol::kResp3;
   const ProfileTotals totals{patterns_us_, preparing_us_ + worked_us() - patterns_us_, row_count_};
+  reply_before_profile(context);
+  if (protocol_ == resp::Protocol::kResp3) context.reply.simple_string("Profile");
+  reply_profile(context.reply, *profile_, totals);
+}
+
+void QueryJob::reply_before_profile(CommandContext& context) {
+  const bool in_maps = protocol_ == resp::Protocol::kResp3;
   in_maps ? context.reply.map(2) : context.reply.array(2);
   if (in_maps) context.reply.simple_string("Results");
   reply(context);
-  if (in_maps) context.reply.simple_string("Profile");
-  reply_profile(context.reply, *profile_, totals);
 }
 
 void QueryJob::write_properties(resp::ReplyWriter& reply, const search::Pipeline& pipeline) {

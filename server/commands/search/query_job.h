@@ -34,6 +34,8 @@ class QueryJob : public SlicedQuery {
 
   // Writes the whole reply. REQUIRES: it is complete.
   virtual void reply(CommandContext& context) = 0;
+  // The same for FT.PROFILE, up to where the profile follows.
+  virtual void reply_before_profile(CommandContext& context);
 
   [[nodiscard]] resp::ReplyWriter row_writer() { return {rows_, protocol_}; }
   // The pipeline's current row, as a map.

@@ -13,7 +13,7 @@ absl::StatusOr<QueryCall> profiled_call_of(resp::Arguments arguments) {
   using enum QueryCall::Kind;
   search::ArgumentReader in(arguments);
   const std::string_view name = in.accept_any("SEARCH AGGREGATE HYBRID");
-  if (name.empty()) in.fail("No `SEARCH` or `AGGREGATE` provided");
+  if (name.empty()) in.fail("No `SEARCH`, `AGGREGATE`, or `HYBRID` provided");
   in.accept("LIMITED");  // a profile never lists the words of a pattern
   if (!in.accept("QUERY")) in.fail("The QUERY keyword is expected");
   if (in.left() == 0) in.fail("Bad arguments for QUERY: Expected an argument, but none provided");

@@ -278,7 +278,8 @@ class ScriptedSources(module_types_test.ModuleTypesTest):
         node, source = self.follow_scripted(RECORDED)
         check_word_lists_of_copy(self, node)
         source.replay(node, "drops", "changes", "obstacles")
-        self.assertEqual(node.ask("FT.SYNDUMP", "next"), [b"tea", [b"drinks"], b"chai", [b"drinks"]])
+        self.assertEqual(node.ask("FT.SYNDUMP", "next"),
+                         [b"tea", [b"drinks"], b"chai", [b"drinks"]])
         self.assertEqual(node.ask("FT.DICTDUMP", "words"), [b"coffee"])
 
     def test_a_flush_at_the_source_ends_the_obstacles(self):
@@ -391,7 +392,8 @@ class Imports(module_types_test.ModuleTypesTest):
         self.check_refused(path, 'the index "late": ERR TEMPORARY is not')
         node = self.import_the_rest(path)
         self.assertEqual(node.ask("FT._LIST"), [b"hashes", b"next"])
-        self.assertEqual(node.ask("FT.SYNDUMP", "next"), [b"tea", [b"drinks"], b"chai", [b"drinks"]])
+        self.assertEqual(node.ask("FT.SYNDUMP", "next"),
+                         [b"tea", [b"drinks"], b"chai", [b"drinks"]])
         self.assertEqual(node.ask("FT.DICTDUMP", "words"), [b"coffee"])
         self.assertEqual(node.ask("FT.ALIASLIST", "hashes"), [b"first"])
         self.assertEqual(node.ask("EXISTS", "n:1"), 1)

@@ -24,7 +24,7 @@ class SearchExplain : public SearchFixture {
 
 TEST_F(SearchExplain, AQueryIsShownAsATree) {
   create();
-  EXPECT_EQ(explain("@name:(running | \"green tea\") -te* @kind:{a|*b} @n:[(1 inf]"),
+  EXPECT_EQ(explain("@name:(running | \"green tea\") -te* @kind:{a|*bc} @n:[(1 inf]"),
             R"(INTERSECT {
   @name:UNION {
     @name:UNION {
@@ -42,7 +42,7 @@ TEST_F(SearchExplain, AQueryIsShownAsATree) {
   }
   TAG:@kind {
     a
-    SUFFIX{*b}
+    SUFFIX{*bc}
   }
   NUMERIC {1.000000 < @n <= inf}
 }
@@ -80,7 +80,7 @@ TEST_F(SearchExplain, AProfileFollowsTheUsualReply) {
   EXPECT_THAT(reply, StartsWith("%2 +Results %5 "));
   EXPECT_THAT(reply, HasSubstr("+total_results :2 +warning *0 +Profile %2 +Shards *1 %4 "));
   check(R"(
-    FT.PROFILE i FIND QUERY a -> -No `SEARCH` or `AGGREGATE` provided
+    FT.PROFILE i FIND QUERY a -> -No `SEARCH`, `AGGREGATE`, or `HYBRID` provided
     FT.PROFILE i SEARCH a b -> -The QUERY keyword is expected
     FT.PROFILE i AGGREGATE QUERY a WITHCURSOR -> -FT.PROFILE does not support cursor)");
 }

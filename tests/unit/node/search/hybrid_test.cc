@@ -104,7 +104,8 @@ TEST_F(HybridSearch, CanBeProfiled) {
   write_three();
   const std::string reply = run_waiting(command("FT.PROFILE i HYBRID QUERY SEARCH red VSIM @v $v"));
   EXPECT_TRUE(reply.contains("+total_results\r\n:3\r\n")) << reply;
-  EXPECT_TRUE(reply.contains("Iterators profile\r\n*2\r\n")) << reply;
+  EXPECT_TRUE(reply.starts_with("*9\r\n+total_results")) << reply;
+  EXPECT_TRUE(shown(reply).contains("+VSIM *2 +Iterators profile *6 +Type +VECTOR")) << reply;
 }
 
 TEST_F(HybridSearch, ErrorsNameTheirCause) {

@@ -44,11 +44,11 @@ TEST_F(SearchIndexOptions, AFilterOfDocumentsNamesFieldsOfTheIndex) {
 
 TEST_F(SearchIndexOptions, ANewFieldCanChangeWhatTheFilterMeans) {
   check(R"(
-    FT.CREATE i FILTER @y==5 SCHEMA n TEXT -> +OK
-    HSET a y 5 -> :1
+    FT.CREATE i FILTER @y\-s==5 SCHEMA n TEXT -> +OK
+    HSET a y-s 5 -> :1
     HSET b years 5 -> :1)");
   EXPECT_EQ(find("*"), "a");
-  check("FT.ALTER i SCHEMA ADD years AS y NUMERIC -> +OK");
+  check("FT.ALTER i SCHEMA ADD years AS y-s NUMERIC -> +OK");
   EXPECT_EQ(find("*"), "b");
 }
 
@@ -64,6 +64,29 @@ TEST_F(SearchIndexOptions, SkippedKeysStayOutUntilTheyChange) {
   restart();
   EXPECT_EQ(find_set("*"), "changed new");
   check("FT.DROPINDEX i DD -> +OK\nKEYS * -> *1 old");
+}
+
+TEST_F(SearchIndexOptions, AnAlterThatDoesNotSkipBringsTheSkippedKeys) {
+  check(R"(
+    HSET old u x -> :1
+    FT.CREATE i SKIPINITIALSCAN SCHEMA t TAG -> +OK
+    FT.ALTER i SCHEMA ADD u TAG -> +OK)");
+  EXPECT_EQ(find("@u:{x}"), "old");
+  restart();
+  EXPECT_EQ(find("@u:{x}"), "old");
+}
+
+TEST_F(SearchIndexOptions, SkippingMustBeTheFirstWriteOfAScript) {
+  const auto script = [this](std::string_view before) {
+    return run(
+        {"EVAL",
+         base::concat(before, " redis.call('FT.CREATE','i','SKIPINITIALSCAN','SCHEMA','t','TAG')",
+                      " redis.call('HSET','new','t','x')"),
+         "0"});
+  };
+  EXPECT_THAT(script("redis.call('HSET','old','t','x')"), HasSubstr("must come before"));
+  script("");
+  EXPECT_EQ(find("*"), "new");
 }
 
 TEST_F(SearchIndexOptions, EachKeyIsStemmedInItsLanguage) {

@@ -68,7 +68,7 @@ TEST_F(SearchBox, FoldingDropsAccentsOnlyFromLatinAndGreek) {
       {"ΚΑΦΈΣ καφές", "καφεσ καφεσ"},
       {"ＵＳＢ ﬁn m² ½", "usb fin m2 1 2"},
       {"Donau\u00addampfer a\u00a0b\u200bc", "donaudampfer a b c"},
-      {"Чай и\u0306 किताब ガ ｶﾞ 한국", "чай й किताब ガ ガ 한국"},
+      {"Чай ёж и\u0306 किताब ガ ｶﾞ 한국", "чай еж й किताब ガ ガ 한국"},
       {"a\xe8me ☕\ufe0f", "a me"}};
   for (const auto& [text, words] : cases) EXPECT_EQ(search::fold_words(text), words);
 }
@@ -101,6 +101,7 @@ TEST_F(SearchBox, APlainFieldKeepsItsOwnWordsBesideAFoldedOne) {
   EXPECT_EQ(find_set("creme"), "a");
   EXPECT_EQ(find_set("crè*"), "a e");
   EXPECT_EQ(type("usb — cotton"), "c");
+  EXPECT_EQ(find("\"usb cable\"=>{$slop: 1}"), "c");
   EXPECT_EQ(type("LEGO ® kid"), "b");
 }
 
@@ -132,25 +133,60 @@ TEST_F(SearchBox, TheLastWordIsAlsoAPrefix) {
   add_products();
   const std::string text = "LEGO set for the kids";
   for (size_t typed = 1; typed <= text.size(); ++typed) {
-    // Up to "fo" and "th" it is not yet known to be a stop word.
-    const std::string_view start = std::string_view(text).substr(0, typed);
-    if (start.ends_with(" f") || start.ends_with(" fo") || start.ends_with(" t") ||
-        start.ends_with(" th")) {
-      continue;
-    }
-    EXPECT_THAT(type(start), HasSubstr("b")) << start;
+    EXPECT_THAT(type(text.substr(0, typed)), HasSubstr("b")) << text.substr(0, typed);
   }
   EXPECT_EQ(type("leg "), "");
   EXPECT_EQ(type("leg", "; $prefix: false"), "");
   EXPECT_EQ(type("the"), "d");
 }
 
+TEST_F(SearchBox, WhatMayBecomeAStopWordOnlyRaisesScores) {
+  check(R"(
+    FT.CREATE i SCHEMA name TEXT FOLD -> +OK
+    HSET a name green,hat -> :1
+    HSET b name green,tea -> :1)");
+  EXPECT_EQ(type("green t"), "b a");
+  EXPECT_EQ(type("green te"), "b");
+}
+
+TEST_F(SearchBox, ABeginningOfTooManyWordsDoesNotNarrowTheSearch) {
+  add_products();
+  std::string numbers;
+  for (size_t i = 0; i <= search::kMaxExpansions; ++i) numbers += base::concat("4", i, " ");
+  run({"HSET", "numbers", "note", numbers});
+  EXPECT_EQ(type("lego 4"), "b");
+  EXPECT_EQ(type("lego 47"), "");
+  EXPECT_EQ(type("47"), "numbers");
+}
+
+TEST_F(SearchBox, StemsGoByTheAccentsThatFoldingDrops) {
+  check("FT.CREATE i LANGUAGE_FIELD l SCHEMA name TEXT SORTABLE FOLD -> +OK");
+  for (const auto& [language, one, other] : {std::tuple("spanish", "iluminación", "iluminaciones"),
+                                             {"french", "rayé", "rayées"},
+                                             {"turkish", "gözlük", "gözlükler"}}) {
+    for (const auto& [stored, typed] : {std::pair(one, other), {other, one}}) {
+      run({"HSET", "k", "l", language, "name", stored});
+      EXPECT_EQ(find(typed, base::concat("LANGUAGE ", language)), "k") << typed;
+    }
+  }
+}
+
+TEST_F(SearchBox, ManyTextsTogetherHaveTheLimitOfAQuery) {
+  add_products();
+  std::string query, text;
+  for (int i = 0; i < 600; ++i) query += "$q=>{$text:true} ";
+  while (text.size() < search::kMaxTypedBytes) text += "b ";
+  EXPECT_THAT(find_with(query, text),
+              testing::StartsWith("-ERR a query is limited to 131072 words"));
+}
+
 TEST_F(SearchBox, TextWithoutWordsMatchesAll) {
   add_products();
-  for (const char* text : {"", "  ", "%®", "the "}) {
+  for (const char* text : {"", "  ", "%(", "the "}) {
     EXPECT_EQ(type(text).size(), 7u) << text;
     EXPECT_EQ(type(text, "", "@kind:{food}"), "a d") << text;
   }
+  EXPECT_EQ(type("🍕"), "");
 }
 
 TEST_F(SearchBox, TyposGoByTheLengthOfAWord) {
@@ -200,8 +236,9 @@ TEST_F(SearchBox, AnyTextFindsTheKeyThatHasItAndNoneOutsideTheFilter) {
       run({"HSET", "own", "name", text, "kind", "x"});
       run({"HSET", "other", "name", text, "kind", "y"});
       const std::string found = type(text, i % 2 == 0 ? "; $typos: true" : "", "@kind:{x}");
-      // A stop word is not indexed, and alone it is looked for as a prefix.
-      if (text.contains("the") || text.contains('a') || text.contains('A')) {
+      // Neither stop words nor symbols are indexed.
+      if (text.contains("the") || text.contains('a') || text.contains('A') ||
+          search::fold_words(text).empty()) {
         ASSERT_TRUE(found == "own" || found.empty()) << found;
       } else {
         ASSERT_EQ(found, "own") << schema << ": " << text;

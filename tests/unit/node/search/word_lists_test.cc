@@ -55,6 +55,11 @@ TEST_F(SearchWordLists, SynonymsAreFoldedForAFoldedField) {
     HSET c name t-shirt -> :1
     HSET d name shirt,t -> :1)");
   for (const char* word : {"creme", "crème", "sahne"}) EXPECT_EQ(find_set(word), "a b c") << word;
+  EXPECT_EQ(find_set("t\\-shirt"), "a b c d");
+  EXPECT_EQ(find_set("$q=>{$text:true}", "PARAMS 2 q T-shirt DIALECT 2"), "a b c d");
+  run({"FT.SYNUPDATE", "i", "h", "sencha", "thé vert"});
+  check("HSET e name thé,vert -> :1\nHSET f name pull,vert -> :1");
+  EXPECT_EQ(find("sencha", "EXPANDER SYNONYM"), "e");
 }
 
 TEST_F(SearchWordLists, ListsAreStoredAndGoWithTheirIndexOrAFlush) {
@@ -111,7 +116,7 @@ TEST_F(SearchWordLists, UnknownWordsGetCorrectionsByTheirShareOfKeys) {
   EXPECT_EQ(spell("helo tea the xyzzy helo hel* %helo%"),
             "*2 *3 +TERM helo *3 *2 0.5 hello *2 0.25 held *2 0.25 help *3 +TERM xyzzy *0");
   EXPECT_EQ(spell("@note:helo"), "*1 *3 +TERM helo *1 *2 0.5 hello");
-  EXPECT_EQ(spell("@note:green"), "*1 *3 +TERM green *0");
+  EXPECT_EQ(spell("@note:green"), "*0");
   EXPECT_EQ(spell("grxxn", "DISTANCE 2"), "*1 *3 +TERM grxxn *1 *2 0.25 green");
   EXPECT_EQ(spell("$q=>{$text:true}", "PARAMS 2 q (gren%tea DIALECT 2"),
             "*1 *3 +TERM gren *1 *2 0.25 green");
@@ -126,6 +131,10 @@ TEST_F(SearchWordLists, AWordIsRightIfAPlainOrAFoldedFieldHasIt) {
     HSET a name Crème note brûlée -> :2)");
   EXPECT_EQ(spell("crème creme brûlée"), "*0");
   EXPECT_EQ(spell("crèmme"), "*1 *3 +TERM cremme *1 *2 1 creme");
+  check("FT.DICTADD d Häagen Crêpe -> :2");
+  EXPECT_EQ(spell("Häagen", "TERMS EXCLUDE d"), "*0");
+  EXPECT_EQ(spell("crêpes", "TERMS INCLUDE d"), "*1 *3 +TERM crepes *1 *2 0 Crêpe");
+  EXPECT_EQ(spell("creme1", "DISTANCE 2"), "*1 *3 +TERM creme1 *1 *2 1 creme");
 }
 
 TEST_F(SearchWordLists, DictionariesAddAndExcludeWords) {
