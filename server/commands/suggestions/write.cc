@@ -7,6 +7,7 @@
 #include "server/commands/suggestions/handlers.h"
 #include "server/engine/node.h"
 #include "server/engine/shown_text.h"
+#include "storage/search/unicode.h"
 #include "storage/types/suggestions/folded_letters.h"
 
 namespace kvorum::server {
@@ -39,6 +40,35 @@ bool is_suggestion_too_long(const CommandContext& context) {
   if (context.arguments[2].size() > kMostBytes) return true;
   const std::string_view text = suggestion_text(context);
   return storage::first_letters(text, kMostLetters).size() < text.size();
+}
+
+// Redis keeps 16 bits of each letter, and its dumps have those.
+std::string with_16_bit_letters(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const search::DecodedLetter letter = search::first_letter(text);
+    const int32_t low = letter.code_point & 0xffff;
+    if (letter.code_point <= 0xffff) {
+      out += text.substr(0, letter.bytes);
+    } else if (low < 0x80) {
+      out += static_cast<char>(low);
+    } else {
+      if (low >= 0x800) out += static_cast<char>(0xe0 | (low >> 12));
+      out += static_cast<char>((low >= 0x800 ? 0x80 : 0xc0) | ((low >> 6) & 0x3f));
+      out += static_cast<char>(0x80 | (low & 0x3f));
+    }
+    text.remove_prefix(letter.bytes);
+  }
+  return out;
+}
+
+// The suggestion that the command's string means.
+std::optional<storage::Suggestion> find_meant_suggestion(CommandContext& context,
+                                                         const storage::Suggestions& suggestions) {
+  const std::string_view text = suggestion_text(context);
+  const std::optional<storage::Suggestion> found = suggestions.find(text);
+  if (found.has_value() || !context.node.clock().replays()) return found;
+  return suggestions.find(with_16_bit_letters(text));
 }
 
 void apply_to_suggestions(CommandContext& context, storage::EffectKind kind,
@@ -75,7 +105,8 @@ void ft_sugadd_command(CommandContext& context) {
   if (added.text.empty() || added.weight == 0) return context.reply.integer(size);
   if (is_new_key && !check_type_is_usable(context, storage::ValueType::kSuggestions)) return;
   const std::optional<storage::Suggestion> old =
-      is_new_key ? std::nullopt : suggestions->find(added.text);
+      is_new_key ? std::nullopt : find_meant_suggestion(context, *suggestions);
+  if (old.has_value()) added.text = old->text;
   if (old.has_value() && options.increments) added.weight += old->weight;
   if (old.has_value() && added.payload.empty()) added.payload = old->payload;
   if (std::isnan(added.weight))
@@ -100,15 +131,15 @@ void ft_sugdel_command(CommandContext& context) {
   if (entry == nullptr || entry->type() != storage::ValueType::kSuggestions)
     return context.reply.integer(0);
   const auto& suggestions = entry->as<storage::Suggestions>();
-  const std::string_view text = suggestion_text(context);
-  if (!suggestions.find(text).has_value()) return context.reply.integer(0);
+  const std::optional<storage::Suggestion> old = find_meant_suggestion(context, suggestions);
+  if (!old.has_value()) return context.reply.integer(0);
   if (suggestions.size() == 1) {
     context.keys.change({.kind = storage::EffectKind::kDelete,
                          .database = context.session.database,
                          .key = context.arguments[1]});
   } else {
     std::string change(1, static_cast<char>(storage::SuggestionChange::kTake));
-    change += text;
+    change += old->text;
     apply_to_suggestions(context, storage::EffectKind::kChange, storage::SuggestionEvent::kDelete,
                          change);
   }

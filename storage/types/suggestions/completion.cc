@@ -102,11 +102,17 @@ class CompletionSearch {
   // Calls visit(head + letter) for each letter that follows `head` in some key.
   void visit_longer_heads(std::string_view head, const auto& visit) {
     Elements::Place place = index_.by_letters.lower_bound(base::concat(head, "\1"));
+    std::string previous;
     while (!place.at_end() && place.row().name.starts_with(head)) {
-      const std::string longer =
-          base::concat(head, first_letters(place.row().name.substr(head.size()), 1));
-      visit(longer);
-      place = place_after(longer);
+      constexpr size_t kLongestLetter = 4;
+      const std::string_view rest = place.row().name.substr(head.size());
+      const std::string_view letter = first_letters(rest, 1);
+      const std::string longer = base::concat(head, letter);
+      if (longer != previous) visit(longer);
+      previous = longer;
+      // In other keys, a lone lead byte may begin a whole letter.
+      const bool is_lone = letter.size() == 1 && static_cast<unsigned char>(letter.front()) >= 0xc0;
+      place = place_after(is_lone ? base::concat(head, rest.substr(0, kLongestLetter)) : longer);
       loop_.step();
     }
   }

@@ -78,6 +78,23 @@ TEST_F(SuggestionCommands, ADumpOfRedisIsRestored) {
   EXPECT_EQ(ask("FT.SUGGET k HELL WITHSCORES WITHPAYLOADS"), "*3 hello 1.0606601238250732 pp");
 }
 
+TEST_F(SuggestionCommands, AReplayFindsTheLettersThatRedisHasCutTo16Bits) {
+  run({"FT.SUGADD", "k", "ab\uF600", "1"});
+  EXPECT_EQ(ask("FT.SUGDEL k ab\U0001F600"), ":0");
+  node->clock().set_replays(true);
+  EXPECT_EQ(ask("FT.SUGADD k ab\U0001F600 3 INCR"), ":1");
+  EXPECT_EQ(ask("FT.SUGGET k ab\uF600 MAX 1"), "*1 ab\uF600");
+  EXPECT_EQ(ask("FT.SUGDEL k ab\U0001F600"), ":1");
+  node->clock().set_replays(false);
+  EXPECT_EQ(ask("EXISTS k"), ":0");
+}
+
+TEST_F(SuggestionCommands, ALoneLeadByteHidesNoFuzzyMatch) {
+  run({"FT.SUGADD", "u", "aébc", "1"});
+  run({"FT.SUGADD", "u", "a\xc3", "1"});
+  EXPECT_EQ(ask("FT.SUGGET u axbc FUZZY"), "*1 aébc");
+}
+
 using SuggestionWeights = std::map<std::string, float>;
 
 // The fewest edits that make some beginning of the text out of the prefix.
