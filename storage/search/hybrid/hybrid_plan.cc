@@ -74,7 +74,7 @@ class HybridParser {
   aggregate::StepReader steps_;
   VectorQuery similar_{.count = 10};
   std::string_view vector_argument_, filter_ = "*";
-  bool has_combine_ = false;
+  bool has_combine_ = false, has_load_ = false;
 };
 
 absl::StatusOr<HybridPlan> HybridParser::parse() {
@@ -90,6 +90,16 @@ absl::StatusOr<HybridPlan> HybridParser::parse() {
   steps_.limit_rows();
   steps_.count_all_rows();
   steps_.finish();
+  // As in Redis, these two come first, also before yielded scores.
+  aggregate::Steps& steps = plan_.rows.steps;
+  const bool is_grouped = std::ranges::any_of(steps.in_order, [](const auto& step) {
+    return std::holds_alternative<aggregate::GroupStep>(step);
+  });
+  if (!has_load_ && !is_grouped) {
+    for (const std::string_view name : {"__score", "__key"})
+      std::ranges::stable_partition(steps.columns,
+                                    [&](const auto& each) { return each.name == name; });
+  }
   if (!in_.status().ok()) return in_.status();
   return std::move(plan_);
 }
@@ -219,9 +229,9 @@ void HybridParser::read_combine() {
 }
 
 void HybridParser::read_steps_and_options() {
-  bool has_load = false, has_sort_by = false, has_no_sort = false;
+  bool has_sort_by = false, has_no_sort = false;
   for (base::LongLoop loop; in_.left() > 0; loop.step()) {
-    has_load = has_load || is_at("LOAD");
+    has_load_ = has_load_ || is_at("LOAD");
     has_sort_by = has_sort_by || is_at("SORTBY");
     if (in_.accept("COMBINE")) {
       read_combine();
@@ -234,14 +244,15 @@ void HybridParser::read_steps_and_options() {
     }
   }
   if (has_sort_by && has_no_sort) in_.fail("NOSORT is not allowed with SORTBY");
-  if (!has_load) steps_.load_key_and_score();
+  if (!has_load_) steps_.load_key_and_score();
 }
 
 void HybridParser::yield(HybridScore score, std::string_view name) {
   std::vector<std::string>& names = plan_.rows.request.distance_names;
   if (std::ranges::contains(plan_.yields, score)) in_.fail("Duplicate YIELD_SCORE_AS argument");
   if (name.empty()) in_.fail("Invalid YIELD_SCORE_AS value: it is empty");
-  if (definition_.find(name) != nullptr || name == "__key")
+  if (definition_.find(name) != nullptr || name == "__key" ||
+      (name == "__score" && score != HybridScore::kCombined))
     in_.fail(base::concat("Property `", excerpt(name), "` already exists in schema"));
   if (std::ranges::count(names, name) != 0)
     in_.fail(base::concat("Property `", excerpt(name), "` specified more than once"));

@@ -85,6 +85,12 @@ TEST_F(HybridSearch, YieldsScoresAndLeavesOutMissingOnes) {
   }
 }
 
+TEST_F(HybridSearch, KeyAndScoreComeBeforeYieldedScores) {
+  write_three();
+  EXPECT_THAT(hybrid("SEARCH none VSIM @v $v YIELD_SCORE_AS near COMBINE RRF 2 CONSTANT 0"),
+              testing::HasSubstr("*6 __key c __score 1 near 1 "));
+}
+
 TEST_F(HybridSearch, RunsTheStepsOfAnAggregate) {
   write_three();
   EXPECT_EQ(hybrid("SEARCH red VSIM @v $v GROUPBY 1 @t REDUCE COUNT 0 AS c SORTBY 2 @t DESC"),
@@ -129,6 +135,8 @@ TEST_F(HybridSearch, ErrorsNameTheirCause) {
       {"SEARCH red VSIM @v $v COMBINE RRF 2 ALPHA 1", "Unknown argument `ALPHA` in RRF"},
       {"SEARCH red VSIM @v $v COMBINE LINEAR 2 ALPHA 1", "Missing value for BETA"},
       {"SEARCH red YIELD_SCORE_AS s VSIM @v $v YIELD_SCORE_AS s", "specified more than once"},
+      {"SEARCH red YIELD_SCORE_AS __score VSIM @v $v", "`__score` already exists"},
+      {"SEARCH red VSIM @v $v YIELD_SCORE_AS __score", "`__score` already exists"},
       {"SEARCH red VSIM @v $v NOSORT SORTBY 1 @n", "NOSORT is not allowed with SORTBY"},
       {"SEARCH red VSIM @v $v WITHCURSOR", "WITHCURSOR in FT.HYBRID is not supported"},
   };
