@@ -3,9 +3,17 @@
 namespace kvorum::search::highlight {
 
 void fill_in(Treatment& treatment, const Treatment& other) {
-  if (treatment.field == nullptr ||
-      (treatment.field->bit == 0 && other.field != nullptr && other.field->bit != 0)) {
+  const auto rank = [](const Treatment& each) {
+    if (each.field == nullptr) return 0;
+    if (each.field->bit == 0) return 1;
+    return each.is_field_named ? 3 : 2;
+  };
+  if (rank(other) > rank(treatment)) {
     treatment.field = other.field;
+    treatment.twin = other.twin;
+    treatment.is_field_named = other.is_field_named;
+  } else if (rank(other) == rank(treatment) && rank(other) >= 2 && treatment.twin == nullptr) {
+    treatment.twin = other.field->cutting != treatment.field->cutting ? other.field : other.twin;
   }
   if (treatment.tags == nullptr) treatment.tags = other.tags;
   if (treatment.summary == nullptr) treatment.summary = other.summary;
@@ -21,8 +29,10 @@ FieldChoice::FieldChoice(const Definition& definition, const Request& request)
     by_name_[std::string_view(name)].summary = &summary;
   for (const Field& field : definition.fields) {
     Treatment& treatment = by_identifier_[std::string_view(field.identifier)];
-    fill_in(treatment, {.field = &field});
-    fill_in(treatment, find_in(by_name_, field.name));
+    Treatment own = find_in(by_name_, field.name);
+    own.field = &field;
+    own.is_field_named = own.has_clause();
+    fill_in(treatment, own);
     // With "a AS b b AS c", the name "b" means the first of the two.
     if (!by_name_.empty() && by_name_.contains(std::string_view(field.identifier)) &&
         definition.find(field.identifier) == nullptr) {

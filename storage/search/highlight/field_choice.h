@@ -33,7 +33,8 @@ class FieldChoice {
   Map by_name_, by_identifier_;
 };
 
-// Gives `treatment` the parts of `other` that it lacks. A text field goes before any other.
+// Gives `treatment` the parts of `other` that it lacks. A text field goes before any other, and
+// one that FIELDS names before the rest.
 void fill_in(Treatment& treatment, const Treatment& other);
 
 }  // namespace kvorum::search::highlight

@@ -39,14 +39,29 @@ Fragment first_fragment(std::span<const Hit> hits, absl::flat_hash_set<uint32_t>
   return {hits.first(count), weight, hits.front().begin, hits[count - 1].end};
 }
 
+// Chinese, for example, has neither blanks nor punctuation from ASCII.
+bool is_cut_between_letters(std::string_view context) {
+  return std::ranges::none_of(context, is_place_to_cut) &&
+         !std::ranges::all_of(context, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+}
+
 // The bytes from `first` to `last` are within reach. The words at both of them are left out, as
 // they may be incomplete.
 void add_context(std::string_view text, size_t first, size_t last, Fragment& fragment) {
-  while (first < fragment.begin && !is_place_to_cut(text[first])) ++first;
-  while (first < fragment.begin && is_place_to_cut(text[first])) ++first;
+  if (is_cut_between_letters(text.substr(first, fragment.begin - first))) {
+    first = start_of_letter(text, first);
+  } else {
+    while (first < fragment.begin && !is_place_to_cut(text[first])) ++first;
+    while (first < fragment.begin && is_place_to_cut(text[first])) ++first;
+  }
   fragment.begin = first;
-  while (last > fragment.end && !is_place_to_cut(text[last])) --last;
-  while (last > fragment.end && is_place_to_cut(text[last])) --last;
+  if (last < fragment.end ||
+      !is_cut_between_letters(text.substr(fragment.end, last + 1 - fragment.end))) {
+    while (last > fragment.end && !is_place_to_cut(text[last])) --last;
+    while (last > fragment.end && is_place_to_cut(text[last])) --last;
+  } else if (last + 1 < text.size()) {
+    --last;  // the next fragment may begin there
+  }
   const size_t end = last + 1 < text.size() ? start_of_letter(text, last + 1) : text.size();
   fragment.end = std::max(fragment.end, end);
 }

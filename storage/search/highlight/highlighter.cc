@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "storage/json/quoting.h"
 #include "storage/search/highlight/growth.h"
 #include "storage/search/path_values.h"
@@ -23,21 +24,53 @@ void for_each_json_string(std::string_view document, const json::Match& value, Q
   }
 }
 
+// Hits that overlap become one. Positions still rise, although each cutting counts its own words.
+std::vector<Hit> merge_hits(std::span<const Hit> one, std::span<const Hit> other,
+                            QueryBudget& budget) {
+  std::vector<Hit> hits;
+  while ((!one.empty() || !other.empty()) && make_room(hits, 1, budget)) {
+    if (one.empty() || (!other.empty() && other.front().begin < one.front().begin))
+      std::swap(one, other);
+    Hit hit = one.front();
+    one = one.subspan(1);
+    if (!hits.empty() && hit.begin < hits.back().end) {
+      hits.back().end = std::max(hits.back().end, hit.end);
+      continue;
+    }
+    if (!hits.empty()) hit.position = std::max(hit.position, hits.back().position + 1);
+    hits.push_back(hit);
+  }
+  return hits;
+}
+
 }  // namespace
 
 Highlighter::Highlighter(const Request& request, const Index& index, QueryBudget& budget)
     : definition_(index.definition()),
       field_count_(definition_.fields.size()),
-      budget_(budget),
+      query_budget_(budget),
+      budget_([this](size_t bytes) { return check_limits(bytes); }),
       choice_(definition_, request),
-      words_(request, index, budget) {
+      words_(request, index, budget_) {
   budget.may_allocate(2 * field_count_ * sizeof(Treatment));
 }
 
+absl::Status Highlighter::check_limits(size_t bytes) {
+  if (budget_.spent_steps() > last_step_of_row_) {
+    query_budget_.fail(absl::InvalidArgumentError(base::concat(
+        "ERR HIGHLIGHT and SUMMARIZE are limited to ", kMaxStepsPerRow, " steps for one result")));
+  }
+  query_budget_.check_limits(bytes);
+  return query_budget_.status();
+}
+
 std::string Highlighter::rewrite_text(std::string_view text, const Treatment& treatment) {
+  if (!budget_.spend(1 + text.size() / 16)) return {};
   std::vector<Hit> hits;
   if (treatment.field != nullptr && treatment.has_clause())
     hits = words_.find_in(text, *treatment.field);
+  if (treatment.twin != nullptr && treatment.has_clause())
+    hits = merge_hits(hits, words_.find_in(text, *treatment.twin), budget_);
   return marked_text(text, hits, treatment, budget_);
 }
 
@@ -117,6 +150,7 @@ std::string Highlighter::rewrite_json(std::string_view document,
     });
     append_within(out, document.substr(written, match.end - written), budget_);
   }
+  query_budget_.fail(budget_.status());  // a path may have failed
   return out;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +20,11 @@ class Highlighter {
   // Make it at the search's start. The request, the budget and the index's definition outlive it.
   // REQUIRES: the request has `highlighting`.
   Highlighter(const Request& request, const Index& index, QueryBudget& budget);
+  Highlighter(const Highlighter&) = delete;
+  Highlighter& operator=(const Highlighter&) = delete;
+
+  // A search cannot pause within a row, so the work until the next call is limited.
+  void begin_row() { last_step_of_row_ = budget_.spent_steps() + kMaxStepsPerRow; }
 
   [[nodiscard]] const FieldChoice& choice() const { return choice_; }
 
@@ -37,13 +43,16 @@ class Highlighter {
     Treatment named = {};
   };
 
+  absl::Status check_limits(size_t bytes);
   // Sorted, and each string once.
   std::vector<FieldString> find_field_strings(std::string_view document);
   void append_string(std::string& out, std::string_view quoted, const Treatment& treatment);
 
   const Definition& definition_;
   const size_t field_count_;  // FT.ALTER may add more during a pause
-  QueryBudget& budget_;
+  QueryBudget& query_budget_;
+  size_t last_step_of_row_ = SIZE_MAX;
+  QueryBudget budget_;  // has the limits of the query and that of the row
   const FieldChoice choice_;
   QueryWords words_;
 };

@@ -18,6 +18,7 @@ inline constexpr size_t kMaxMarkBytes = 256;     // of a tag or a separator
 inline constexpr size_t kMaxNamedFields = 1024;  // by all HIGHLIGHT, and by all SUMMARIZE
 inline constexpr size_t kMaxFragments = 1024;
 inline constexpr size_t kMaxContextWords = 100'000;
+inline constexpr size_t kMaxStepsPerRow = 10'000'000;  // of a QueryBudget
 
 struct Tags {
   std::string open = "<b>", close = "</b>";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "storage/search/folding.h"
 #include "storage/search/highlight/growth.h"
 
 namespace kvorum::search::highlight {
@@ -73,6 +74,14 @@ void QueryWords::add_forms(std::string_view text, TextFields fields, const Index
 }
 
 void QueryWords::add_word(std::string_view text, const Word& word) {
+  enter_word(text, word);
+  // The index also has words of FOLD fields with their accents, but find_in() sees them without.
+  const TextFields folded = word.fields & definition_.folded_fields;
+  if (folded != 0 && budget_.may_allocate(text.size()))
+    enter_word(fold_words(text), {folded, word.term});
+}
+
+void QueryWords::enter_word(std::string_view text, const Word& word) {
   // The table doubles when it is seven eighths full.
   const bool may_grow = words_.size() == words_.capacity() - words_.capacity() / 8;
   const size_t slots = may_grow ? 2 * words_.capacity() : 0;
@@ -83,6 +92,18 @@ void QueryWords::add_word(std::string_view text, const Word& word) {
 std::optional<QueryTerm> QueryWords::term_of(std::string_view word, TextFields field) {
   const auto found = words_.find(word);
   if (found != words_.end() && (found->second.fields & field) != 0) return found->second.term;
+  if (patterns_.empty()) return std::nullopt;
+  constexpr size_t kMostWords = 14'000, kLongestWord = 64;
+  if (word.size() > kLongestWord) return pattern_of(word, field);
+  auto& remembered = remembered_[(field & definition_.folded_fields) != 0 ? 1 : 0];
+  budget_.spend(2);
+  if (const auto known = remembered.find(word); known != remembered.end()) return known->second;
+  if (remembered.size() == kMostWords) remembered.clear();
+  budget_.spend(kStepsPerLookup);
+  return remembered.emplace(word, pattern_of(word, field)).first->second;
+}
+
+std::optional<QueryTerm> QueryWords::pattern_of(std::string_view word, TextFields field) {
   for (Pattern& pattern : patterns_) {
     if (!budget_.spend()) break;
     if ((pattern.word.fields & field) != 0 && pattern.scan.matches(word, budget_))
@@ -95,6 +116,8 @@ std::vector<Hit> QueryWords::find_in(std::string_view text, const Field& field) 
   std::vector<Hit> hits;
   // Cutting copies each word, and the text may be a single one.
   if (field.bit == 0 || term_count_ == 0 || !budget_.may_allocate(text.size())) return hits;
+  // Cutting cannot stop early, so it is counted first.
+  if (!budget_.spend(text.size() / (field.cutting == Cutting::kFolded ? 2 : 4))) return hits;
   size_t position = 0;
   for_each_word(text, field.cutting, [&](std::string_view word, std::string_view source) {
     if (!budget_.spend(4) || definition_.stop_words.has(word, source, field.cutting)) return;

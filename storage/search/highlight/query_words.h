@@ -2,6 +2,7 @@
 // while the search pauses. One thread.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -30,6 +31,9 @@ class QueryWords {
   [[nodiscard]] std::vector<Hit> find_in(std::string_view text, const Field& field);
 
  private:
+  template <typename Value>
+  using WordMap = absl::flat_hash_map<std::string, Value, base::TextHash, std::equal_to<>>;
+
   struct Word {
     TextFields fields = 0;
     QueryTerm term = {};
@@ -45,13 +49,17 @@ class QueryWords {
   void add_exact(std::string_view text, TextFields fields, const Index& index);
   void add_forms(std::string_view text, TextFields fields, const Index& index);
   void add_word(std::string_view text, const Word& word);
+  void enter_word(std::string_view text, const Word& word);
   [[nodiscard]] std::optional<QueryTerm> term_of(std::string_view word, TextFields field);
+  [[nodiscard]] std::optional<QueryTerm> pattern_of(std::string_view word, TextFields field);
 
   const Definition& definition_;
   const Language language_;
   QueryBudget& budget_;
-  absl::flat_hash_map<std::string, Word, base::TextHash, std::equal_to<>> words_;
+  WordMap<Word> words_;
   std::deque<Pattern> patterns_;  // a PatternScan cannot move
+  // The results of pattern_of(), for plain fields and for those with FOLD.
+  std::array<WordMap<std::optional<QueryTerm>>, 2> remembered_;
   uint32_t term_count_ = 0;
 };
 

@@ -159,5 +159,42 @@ TEST_F(SearchHighlights, RemovingTagsAndEscapesGivesTheStoredText) {
   }
 }
 
+TEST_F(SearchHighlights, TheWorkForOneRowIsLimited) {
+  create("SCHEMA t TEXT");
+  std::string text, query = "word1", columns = "RETURN 600";
+  for (int i = 0; i < 130'000; ++i) text += base::concat("word", i % 500, " ");
+  for (int i = 0; i < 200; ++i) {
+    query += base::concat("|%%zq", i, "abc%%");
+    columns += base::concat(" t AS a", i);
+  }
+  run({"HSET", "a", "t", text});
+  EXPECT_THAT(shown(query, "SUMMARIZE TIMEOUT 0"), testing::HasSubstr(" word1 "));
+  EXPECT_THAT(shown("word1", columns + " SUMMARIZE TIMEOUT 0"),
+              testing::StartsWith("-ERR HIGHLIGHT and SUMMARIZE are limited to"));
+}
+
+TEST_F(SearchHighlights, AValueOfAPlainAndAFoldedFieldHasTheHitsOfBoth) {
+  create("SCHEMA t AS plain TEXT t AS folded TEXT FOLD");
+  run({"HSET", "a", "t", "Café noir"});
+  EXPECT_EQ(shown("cafe noir", "HIGHLIGHT"), "<b>Café</b> <b>noir</b>");
+  EXPECT_EQ(shown("@folded:noir", "HIGHLIGHT FIELDS 1 folded"), "Café <b>noir</b>");
+  EXPECT_EQ(shown("cafe noir", "HIGHLIGHT FIELDS 1 plain"), "Café <b>noir</b>");
+}
+
+TEST_F(SearchHighlights, AJsonStringOfAPlainAndAFoldedFieldHasTheHitsOfBoth) {
+  create("ON JSON SCHEMA $.t AS plain TEXT $.t AS folded TEXT FOLD");
+  run({"JSON.SET", "a", "$", R"({"t":"Café noir"})"});
+  EXPECT_EQ(shown("cafe", "HIGHLIGHT"), R"({"t":"<b>Café</b> noir"})");
+  EXPECT_EQ(shown("@folded:noir", "HIGHLIGHT FIELDS 1 folded"), R"({"t":"Café <b>noir</b>"})");
+}
+
+TEST_F(SearchHighlights, ASummaryOfChineseTextHasContext) {
+  create("SCHEMA t TEXT FOLD");
+  run({"HSET", "a", "t", "前面的文字，很多很多，目标，后面的文字，还有很多。"});
+  EXPECT_EQ(shown("目标", "SUMMARIZE HIGHLIGHT"),
+            "前面的文字，很多很多，<b>目标</b>，后面的文字，还有很多。... ");
+  EXPECT_EQ(shown("目标", "SUMMARIZE LEN 2"), "多，目标，后... ");
+}
+
 }  // namespace
 }  // namespace kvorum::server
