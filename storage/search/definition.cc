@@ -45,7 +45,7 @@ class DefinitionParser {
 
  private:
   void read_option();
-  // False if the next argument is no option that came with format version 17.
+  // Reads an option that is new in format version 17. False if the next argument is not one.
   bool read_new_option();
   void read_language();
   void read_field();

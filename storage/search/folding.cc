@@ -42,7 +42,7 @@ bool is_mark(utf8proc_int32_t letter) {
   return category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME;
 }
 
-// True for decomposed Latin and Greek letters and for digits, and as "ё" is mostly typed "е".
+// True for decomposed Latin and Greek letters, digits, and "е", because "ё" is mostly typed as "е".
 bool loses_marks(utf8proc_int32_t letter) { return letter < 0x400 || letter == 0x435; }
 
 void append_spelling(utf8proc_int32_t letter, CodePoints& word) {

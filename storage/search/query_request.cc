@@ -91,7 +91,7 @@ bool QueryRequestReader::read_option() {
     if (!base::equal_ignoring_case(format, "STRING"))
       in_.fail(not_supported(base::concat("FORMAT ", excerpt(format))));
   } else if (in_.accept("EXPANDER")) {
-    // Each of Redis's own names stands for stems and synonyms here.
+    // Each of Redis's built-in expanders means both stems and synonyms here.
     if (in_.accept_any("DEFAULT SYNONYM SBSTEM").empty())
       in_.fail(not_supported(base::concat("EXPANDER ", excerpt(in_.take("EXPANDER")))));
   } else {

@@ -19,7 +19,7 @@ class RequestParser {
   absl::StatusOr<Request> parse();
 
  private:
-  // These three return false if the next argument is none of theirs.
+  // These three return false if the next argument is not one of their options.
   bool read_option_of_reply();
   bool read_filter();
   bool read_highlighting();

@@ -170,7 +170,7 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
 }
 
 // A word keeps a stem when the last document of that language loses it. Counting such a word would
-// make scores depend on the node's past.
+// make scores depend on the node's history.
 bool TermMatcher::is_used_in(Language language, TermNumber word) const {
   for (PostingList::Cursor cursor(column_.postings(word), 0); !cursor.at_end(); cursor.skip(1)) {
     if (context_.index.language_of(cursor.document()) == language) return true;

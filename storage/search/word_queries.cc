@@ -71,7 +71,7 @@ QueryPart phrase_in(TokenReader& in, CutFields where, auto cut) {
   return join(Query::Kind::kAnd, std::move(words), {.slop = 0, .in_order = true});
 }
 
-// As in Redis, the synonyms include the word itself, which so scores higher than the others.
+// As in Redis, the synonyms include the word itself, so it scores higher than the others.
 void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
                   std::vector<Query>& ways) {
   if (in.options.verbatim || !in.status().ok()) return;
@@ -138,7 +138,7 @@ std::string fold_wildcard(std::string_view pattern) {
   }
 }
 
-// Short words have too many neighbours, and one with a digit is rather an article's number.
+// Short words are similar to too many others, and a word with a digit is probably a product number.
 int allowed_typos(std::string_view word) {
   constexpr size_t kLettersForOne = 5, kLettersForTwo = 9;
   size_t letters = 0;
@@ -153,7 +153,8 @@ Query completions_of(TokenReader& in, std::string_view word, TextFields fields) 
                  Query::Origin::kExpansion);
 }
 
-// The ways add up, so the word as it was typed scores above its completions and corrections.
+// The alternatives' scores add up, so the word as it was typed scores above its completions and
+// corrections.
 Query typed_word(TokenReader& in, std::string_view word, std::string_view source, CutFields where,
                  Typing typing) {
   std::vector<Query> ways = ways_to_match(in, word, source, where);
@@ -209,7 +210,7 @@ std::vector<Query> typed_parts(TokenReader& in, std::string_view text, TextField
   for_each_word(text, Cutting::kPlain, [&](std::string_view, std::string_view source) {
     TypedPart part{source, typing, is_alone && parts.empty()};
     part.typing.completes_last_word &= source.end() == text.end();
-    // A dash, or a stop word of FOLD, must not then be needed in the plain fields.
+    // If one kind of field drops the part, as FOLD does a dash or a stop word, both kinds drop it.
     bool is_left_out = false;
     QueryPart words = unite_cuttings(in.definition, fields, [&](CutFields where) {
       QueryPart own = typed_words(in, part, where);
@@ -270,7 +271,7 @@ QueryPart query_of_phrase(TokenReader& in, std::span<const std::string> words, T
 
 Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fields,
                           Typing typing) {
-  // The limit has cut the last word, and perhaps its last letter too.
+  // The limit may cut the last word, so it counts as a prefix. A letter that is cut is dropped.
   if (text.size() > kMaxTypedBytes) {
     text = text.substr(0, start_of_letter(text, kMaxTypedBytes));
     typing.completes_last_word = true;

@@ -39,7 +39,7 @@ void store_definition(CommandContext& context, std::string_view name, resp::Argu
   const std::string stored = search::encode_definition(arguments);
   put_system_field(context, storage::kIndexesKey, name, stored);
   if (!definition.skips_initial_scan || definition.least_stamp != storage::Hlc{0}) return;
-  // The record has its stamp only now.
+  // The record's stamp was not known before this point.
   const storage::Hlc stamp = context.node.log().builder().stamp().hlc;
   put_system_field(context, storage::kIndexesKey, name, search::with_least_stamp(stored, stamp));
 }
@@ -81,7 +81,7 @@ void ft_alter_command(CommandContext& context) {
   if (named == nullptr) return context.reply.error("Unknown index name");
   if (!check_index_rights(context, named->definition, kReadsKey)) return;
   search::ArgumentReader in(context.arguments.subspan(2));
-  // As in Redis, without this word the index gets the keys that it has skipped at its creation.
+  // As in Redis, without SKIPINITIALSCAN the index gets the keys that it skipped at its creation.
   const bool ends_skipping = !in.accept("SKIPINITIALSCAN") && named->definition.ok() &&
                              named->definition->least_stamp > kFirstStamp;
   if (!in.accept("SCHEMA")) in.fail("ALTER must be followed by SCHEMA");

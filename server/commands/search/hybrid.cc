@@ -28,7 +28,7 @@ class HybridJob final : public QueryJob {
 
  private:
   bool proceed() override;
-  // Unlike the other searches, it has the same pairs in both protocols.
+  // Unlike those of the other searches, this reply has the same pairs in RESP2 and RESP3.
   void reply(CommandContext& context) override {
     context.reply.map(kPairs);
     reply_pairs(context);

@@ -29,7 +29,7 @@ search::WordLists all_dictionaries(CommandContext& context) {
   return {context.keys.keyspace(), storage::kDictionariesKey};
 }
 
-// A dictionary is no key, but users' patterns of keys apply to its name.
+// A dictionary is not a key, but ACL key patterns apply to its name.
 bool check_dictionary_rights(CommandContext& context, std::string_view name, KeyUse use) {
   if (may_use_dictionary(context.session, context.command, context.arguments[1], name, use))
     return true;
@@ -39,12 +39,13 @@ bool check_dictionary_rights(CommandContext& context, std::string_view name, Key
                                          search::excerpt(name), "'"));
 }
 
-// Redis's own words end at a zero byte.
+// In Redis a word ends at a zero byte, so no word has one.
 bool is_storable_word(std::string_view word) {
   return word.size() <= search::kMaxListedWordBytes && !word.contains('\0');
 }
 
-// The members for those of the command's words that the dictionary has, or lacks. Each comes once.
+// The sorted-set members for the command's words, without duplicates. `present` selects the words
+// that the dictionary has, or those that it lacks.
 std::vector<std::string> members_for_words(CommandContext& context, bool present) {
   std::vector<std::string> members;
   if (context.arguments[1].size() > search::kMaxListedWordBytes) return members;
@@ -59,7 +60,7 @@ std::vector<std::string> members_for_words(CommandContext& context, bool present
   return members;
 }
 
-// For the members that are collected before the change is made.
+// Checks the memory for the result of members_for_words().
 bool has_room_for_words(CommandContext& context) {
   const size_t for_each = 128 + std::min(context.arguments[1].size(), search::kMaxListedWordBytes);
   size_t bytes = 0;

@@ -62,7 +62,7 @@ std::string with_16_bit_letters(std::string_view text) {
   return out;
 }
 
-// The suggestion that the command's string means.
+// Finds the command's string. A replay also tries the 16-bit form, which a dump of Redis has.
 std::optional<storage::Suggestion> find_meant_suggestion(CommandContext& context,
                                                          const storage::Suggestions& suggestions) {
   const std::string_view text = suggestion_text(context);

@@ -87,7 +87,7 @@ std::vector<Highlighter::FieldString> Highlighter::find_field_strings(std::strin
     }
   }
   if (!budget_.status().ok()) return {};
-  // The budget only gets the steps here: a comparison must not change its mind during a sort.
+  // Only counts steps: the comparison must stay consistent even if the budget ends during the sort.
   std::ranges::sort(strings, [this](const FieldString& one, const FieldString& other) {
     budget_.spend();
     return one.begin != other.begin ? one.begin < other.begin

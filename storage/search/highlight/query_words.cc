@@ -116,7 +116,7 @@ std::vector<Hit> QueryWords::find_in(std::string_view text, const Field& field) 
   std::vector<Hit> hits;
   // Cutting copies each word, and the text may be a single one.
   if (field.bit == 0 || term_count_ == 0 || !budget_.may_allocate(text.size())) return hits;
-  // Cutting cannot stop early, so it is counted first.
+  // Cutting the text into words cannot stop early, so its cost is charged first.
   if (!budget_.spend(text.size() / (field.cutting == Cutting::kFolded ? 2 : 4))) return hits;
   size_t position = 0;
   for_each_word(text, field.cutting, [&](std::string_view word, std::string_view source) {

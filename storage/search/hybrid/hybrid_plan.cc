@@ -278,7 +278,7 @@ QueryRequest HybridParser::without_vector_search(absl::StatusOr<QueryRequest> re
   return *std::move(request);
 }
 
-// It comes last, as PARAMS and WINDOW follow VSIM.
+// Runs after all arguments are read, because PARAMS and WINDOW follow VSIM.
 void HybridParser::finish_vector_search() {
   const absl::Status status = similar_.use_vector(vector_argument_.starts_with('$')
                                                       ? query_.parameter(vector_argument_.substr(1))

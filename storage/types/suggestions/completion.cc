@@ -31,11 +31,11 @@ class CompletionSearch {
   }
 
  private:
-  // One search in a tree takes about as long as reading so many rows.
+  // One search in a tree takes about as long as reading this many rows.
   static constexpr uint64_t kRowsPerSeek = 16;
 
   struct Candidate {
-    // The better one is less.
+    // The better candidate sorts first.
     bool operator<(const Candidate& other) const {
       return score != other.score ? score > other.score : key < other.key;
     }
@@ -85,7 +85,7 @@ class CompletionSearch {
     }
   }
 
-  // Those whose whole folded text this is.
+  // Offers the suggestions whose whole folded text equals `folded`.
   void offer_equal(std::string folded) {
     folded += '\0';
     offer_all(index_.by_letters.lower_bound(folded), folded);

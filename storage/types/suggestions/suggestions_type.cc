@@ -115,7 +115,7 @@ constexpr TypeMethods kSuggestionsMethods = {
     .describe = describe_suggestions,
 };
 
-// Only CHANGES shows them: as in Redis, suggestions have no keyspace events.
+// Only CHANGES shows these events: as in Redis, suggestions have no keyspace events.
 constexpr std::string_view kSuggestionEvents[] = {"ft.sugadd", "ft.sugdel"};
 
 }  // namespace
