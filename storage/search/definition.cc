@@ -46,7 +46,7 @@ class DefinitionParser {
  private:
   void read_option();
   // Reads an option that is new in format version 17. False if the next argument is not one.
-  bool read_new_option();
+  bool read_version_17_option();
   void read_language();
   void read_field();
   void read_type(Field& field);
@@ -65,7 +65,7 @@ class DefinitionParser {
 };
 
 void DefinitionParser::read_option() {
-  if (read_new_option()) return;
+  if (read_version_17_option()) return;
   if (in_.accept("ON")) {
     const std::string_view type = in_.take("ON");
     const bool json = base::equal_ignoring_case(type, "JSON");
@@ -98,7 +98,7 @@ void DefinitionParser::read_option() {
   }
 }
 
-bool DefinitionParser::read_new_option() {
+bool DefinitionParser::read_version_17_option() {
   const std::string_view option = in_.accept_any("FILTER LANGUAGE_FIELD SKIPINITIALSCAN");
   if (option == "FILTER") {
     result_.filter = in_.take(option);
@@ -114,7 +114,7 @@ bool DefinitionParser::read_new_option() {
   } else {
     return false;
   }
-  result_.new_feature = option.empty() ? "SKIPINITIALSCAN" : option;
+  result_.feature_of_version_17 = option.empty() ? "SKIPINITIALSCAN" : option;
   return true;
 }
 
@@ -183,7 +183,7 @@ bool DefinitionParser::is_at_field() const {
 bool DefinitionParser::accept_unless_field(std::string_view option) {
   if (!base::equal_ignoring_case(in_.peek(0), option)) return false;
   if (!is_at_field()) return in_.accept(option);
-  result_.new_feature = "a field that is named like an option";
+  result_.feature_of_version_17 = "a field that is named like an option";
   return false;
 }
 
@@ -222,7 +222,7 @@ bool DefinitionParser::read_option_of_type(Field& field) {
 bool DefinitionParser::read_fold(Field& field) {
   if (field.type != FieldType::kText || is_at_field() || !in_.accept("FOLD")) return false;
   field.cutting = Cutting::kFolded;
-  result_.new_feature = "FOLD";
+  result_.feature_of_version_17 = "FOLD";
   return true;
 }
 
@@ -280,7 +280,7 @@ void Definition::take_new_fields(Definition altered) {
   text_fields = altered.text_fields;
   stemmed_fields = altered.stemmed_fields;
   folded_fields = altered.folded_fields;
-  new_feature = altered.new_feature;
+  feature_of_version_17 = altered.feature_of_version_17;
 }
 
 bool Definition::hides(std::string_view hash_field) const {

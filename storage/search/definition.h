@@ -76,7 +76,7 @@ struct Definition {
   std::vector<std::string_view> hints;  // NOOFFSETS and its like, which are only shown
   std::deque<Field> fields;  // searches point to them, also while FT.ALTER appends others
   TextFields text_fields = 0, stemmed_fields = 0, folded_fields = 0;
-  std::string_view new_feature;  // one that release 0.7.0 cannot parse; empty: none
+  std::string_view feature_of_version_17;  // one that needs that format version; empty: none
 };
 
 // `arguments`: those after the index's name.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
+#include "storage/search/limits.h"
 #include "storage/search/word_lists.h"
 
 namespace kvorum::search {
@@ -15,7 +16,13 @@ class Dictionary {
  public:
   using Visit = absl::FunctionRef<bool(std::string_view folded, std::string_view written)>;
 
-  Dictionary(const WordLists& all, std::string_view name) : all_(all), list_(list_name({name})) {}
+  Dictionary(const WordLists& all, std::string_view name)
+      : all_(all), list_(list_name({shortened(name)})) {}
+
+  // A name over the limit stays over it, and so is that of no dictionary.
+  [[nodiscard]] static std::string_view shortened(std::string_view name) {
+    return name.substr(0, kMaxListedWordBytes + 1);
+  }
 
   [[nodiscard]] uint64_t size() const { return all_.range_of(list_).count; }
   // In exactly this case.

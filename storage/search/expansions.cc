@@ -14,7 +14,7 @@ const TermColumn& column_of(const Query& query, const Index& index) {
                                            : index.missing_fields();
 }
 
-bool is_too_wide(const Query& query, const Index& index) {
+bool has_too_many_completions(const Query& query, const Index& index) {
   if (query.origin != Query::Origin::kExpansion || query.kind != Query::Kind::kWord) return false;
   const TermPattern& pattern = query.terms.front();
   const bool is_wildcard = pattern.kind == TermPattern::Kind::kWildcard;
@@ -34,7 +34,7 @@ Expansions::Expansions(Index& index, QueryBudget& budget) : IndexReader(budget),
 
 void Expansions::add_patterns(const Query& query) {
   for (const Query& child : query.children) add_patterns(child);
-  if (is_too_wide(query, index_)) return;
+  if (has_too_many_completions(query, index_)) return;
   for (const TermPattern& pattern : query.terms) {
     if (!pattern.is_expanded()) continue;
     const auto [known, is_new] = columns_[&column_of(query, index_)].patterns.try_emplace(pattern);

@@ -18,9 +18,9 @@ namespace kvorum::search {
 
 // REQUIRES: the query is of words, tags or missing fields.
 [[nodiscard]] const TermColumn& column_of(const Query& query, const Index& index);
-// True for the completions of a typed word that begins more than kMaxCompletions words, such as the
-// "4" of article numbers. They then match all keys, as a search box must give no error.
-[[nodiscard]] bool is_too_wide(const Query& query, const Index& index);
+// True for the completions of a typed word that is a prefix of more than kMaxCompletions words,
+// such as the "4" of article numbers. They then match all keys, as a search box must give no error.
+[[nodiscard]] bool has_too_many_completions(const Query& query, const Index& index);
 [[nodiscard]] absl::Status too_many_expansions();
 
 class Expansions final : public IndexReader {

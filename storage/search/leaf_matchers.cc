@@ -155,7 +155,8 @@ std::unique_ptr<Matcher> make_leaf_matcher(const Query& query, QueryContext& con
   using enum Query::Kind;
   const bool can_match =
       context.budget.spend() && (query.field == nullptr || !query.field->no_index);
-  const Query::Kind kind = is_too_wide(query, context.index) ? kEverything : query.kind;
+  const Query::Kind kind =
+      has_too_many_completions(query, context.index) ? kEverything : query.kind;
   switch (can_match ? kind : kNothing) {
     case kWord:
     case kTag:

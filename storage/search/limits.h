@@ -40,7 +40,7 @@ inline constexpr size_t kMaxQueryDepth = 256;
 inline constexpr size_t kMaxExpansions = 200'000;  // words and tags that a query's patterns match
 inline constexpr size_t kMaxPatternBytes = 1024;
 inline constexpr size_t kMaxTypedBytes = 512;      // of a search box; the rest is ignored
-inline constexpr size_t kMaxCompletions = 50'000;  // of its last word; see is_too_wide()
+inline constexpr size_t kMaxCompletions = 50'000;  // of its last word (expansions.h)
 inline constexpr size_t kMaxExplanationBytes = size_t{16} << 20;
 inline constexpr uint64_t kMaxResults = 1'000'000;  // for each of the two numbers of LIMIT
 

@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "storage/search/dictionaries.h"
 
 namespace kvorum::search {
 namespace {
@@ -58,7 +59,7 @@ void read_dictionary(ArgumentReader& in, SpellingRequest& request) {
   if (in.left() < 2) return in.fail("TERM arg is given but no TERM params comes after");
   const std::string_view use = in.accept_any("INCLUDE EXCLUDE");
   if (use.empty()) return in.fail("bad format, exclude/include operation was not given");
-  const std::string_view name = in.take({}).substr(0, kMaxListedWordBytes + 1);
+  const std::string_view name = Dictionary::shortened(in.take({}));
   (use == "INCLUDE" ? request.included : request.excluded).emplace_back(name);
   if (request.included.size() + request.excluded.size() > kMaxCheckedDictionaries)
     in.fail(base::concat("ERR TERMS is limited to ", kMaxCheckedDictionaries, " dictionaries"));

@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::string_view kWordsOfGroup = "g", kGroupsOfWord = "w", kGroupsOfFolded = "f";
 
-absl::Status past_synonym_limit(std::string_view subject, size_t limit, std::string_view unit) {
-  return absl::OutOfRangeError(base::concat("ERR ", subject, " is limited to ", limit, " ", unit));
+absl::Status past_synonym_limit(std::string_view start, size_t limit, std::string_view unit) {
+  return absl::OutOfRangeError(base::concat("ERR ", start, " ", limit, " ", unit));
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<std::string>> Synonyms::members_to_add(
     std::string_view group, std::span<const std::string_view> words) const {
   const auto is_too_long = [](std::string_view text) { return text.size() > kMaxListedWordBytes; };
   if (is_too_long(index_) || is_too_long(group) || std::ranges::any_of(words, is_too_long))
-    return past_synonym_limit("a synonym, and the name of its group and index,",
+    return past_synonym_limit("synonyms, group names and index names are limited to",
                               kMaxListedWordBytes, "bytes");
   const std::string of_group = list_name({index_, kWordsOfGroup, group});
   const uint64_t in_group = lists_.range_of(of_group).count;
@@ -71,10 +71,10 @@ absl::StatusOr<std::vector<std::string>> Synonyms::members_to_add(
     if (std::string lower = to_lower(word); !lists_.has(of_group, lower))
       added.insert(std::move(lower));
     if (in_group + added.size() > kMaxSynonymsInGroup)
-      return past_synonym_limit("a group of synonyms", kMaxSynonymsInGroup, "words");
+      return past_synonym_limit("a group of synonyms is limited to", kMaxSynonymsInGroup, "words");
   }
   if (lists_.range_of(list_name({index_, kWordsOfGroup})).count + added.size() > kMaxSynonyms)
-    return past_synonym_limit("an index", kMaxSynonyms, "synonyms");
+    return past_synonym_limit("an index is limited to", kMaxSynonyms, "synonyms");
   std::set<std::string> members;
   for (const std::string& word : added) {
     members.insert(of_group + word);
@@ -84,8 +84,8 @@ absl::StatusOr<std::vector<std::string>> Synonyms::members_to_add(
     for (const std::string& list : of_word) {
       if (lists_.has(list, group)) continue;
       if (lists_.range_of(list).count >= kMaxGroupsOfWord)
-        return past_synonym_limit(base::concat("the word `", excerpt(word), "`"), kMaxGroupsOfWord,
-                                  "groups");
+        return past_synonym_limit(base::concat("the word `", excerpt(word), "` can be in at most"),
+                                  kMaxGroupsOfWord, "groups");
       members.insert(base::concat(list, group));
     }
   }

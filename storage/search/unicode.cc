@@ -16,11 +16,6 @@ namespace {
 
 constexpr size_t kLongestLetter = 4;
 
-void append_letter(utf8proc_int32_t letter, std::string& out) {
-  std::array<utf8proc_uint8_t, kLongestLetter> encoded{};
-  out.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(letter, encoded.data()));
-}
-
 // append(letter, out) gives a letter's replacement, which for ASCII is its lower case.
 void replace_letters(std::string& text, auto append) {
   unsigned all_bits = 0;
@@ -64,6 +59,11 @@ std::string to_lower(std::string_view text) {
   std::string lower(text);
   make_lower(lower);
   return lower;
+}
+
+void append_letter(int32_t code_point, std::string& out) {
+  std::array<utf8proc_uint8_t, kLongestLetter> encoded{};
+  out.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(code_point, encoded.data()));
 }
 
 size_t start_of_letter(std::string_view text, size_t at) {

@@ -26,6 +26,7 @@ struct DecodedLetter {
 [[nodiscard]] inline size_t first_letter_bytes(std::string_view text) {
   return first_letter(text).bytes;
 }
+void append_letter(int32_t code_point, std::string& out);
 // Of the letter to which this byte belongs. REQUIRES: at < text.size().
 [[nodiscard]] size_t start_of_letter(std::string_view text, size_t at);
 

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/values/name_prefix.h"
 
 namespace kvorum::search {
 
@@ -13,15 +14,11 @@ std::string list_name(std::initializer_list<std::string_view> parts) {
 }
 
 RowRange range_with_prefix(const storage::Elements& rows, std::string_view prefix) {
-  const auto rank_of = [&](std::string_view name) {
-    const storage::Elements::Place place = rows.lower_bound(name);
+  const auto rank_of = [&](const storage::Elements::Place& place) {
     return place.at_end() ? rows.size() : rows.rank_of(place);
   };
-  const uint64_t rank = rank_of(prefix);
-  std::string after(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
-  if (after.empty()) return {rank, rows.size() - rank};
-  after.back() = static_cast<char>(static_cast<unsigned char>(after.back()) + 1);
-  return {rank, rank_of(after) - rank};
+  const uint64_t rank = rank_of(rows.lower_bound(prefix));
+  return {rank, rank_of(place_after_prefix(rows, prefix)) - rank};
 }
 
 WordLists::WordLists(const storage::Keyspace& keyspace, std::string_view key)

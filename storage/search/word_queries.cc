@@ -73,7 +73,7 @@ QueryPart phrase_in(TokenReader& in, CutFields where, auto cut) {
 
 // As in Redis, the synonyms include the word itself, so it scores higher than the others.
 void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
-                  std::vector<Query>& ways) {
+                  std::vector<Query>& alternatives) {
   if (in.options.verbatim || !in.status().ok()) return;
   Query synonyms{
       .kind = Query::Kind::kWord, .origin = Query::Origin::kExpansion, .text_fields = where.fields};
@@ -84,26 +84,26 @@ void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
     if (!cut.has_value()) continue;
     single_words.insert_range(cut->terms);
     cut->origin = Query::Origin::kExpansion;
-    if (cut->kind == Query::Kind::kAnd) ways.push_back(*std::move(cut));
+    if (cut->kind == Query::Kind::kAnd) alternatives.push_back(*std::move(cut));
   }
   synonyms.terms.assign_range(single_words);
-  if (!synonyms.terms.empty()) ways.push_back(std::move(synonyms));
+  if (!synonyms.terms.empty()) alternatives.push_back(std::move(synonyms));
 }
 
 // The word with its forms, and its synonyms.
-std::vector<Query> ways_to_match(TokenReader& in, std::string_view word, std::string_view source,
-                                 CutFields where) {
+std::vector<Query> alternatives_for(TokenReader& in, std::string_view word, std::string_view source,
+                                    CutFields where) {
   using enum TermPattern::Kind;
   const bool stems = !in.options.verbatim && (where.fields & in.definition.stemmed_fields) != 0;
-  std::vector<Query> ways;
-  ways.push_back(leaf_of(in, {stems ? kStemmed : kExact, std::string(word)}, where.fields));
+  std::vector<Query> alternatives;
+  alternatives.push_back(leaf_of(in, {stems ? kStemmed : kExact, std::string(word)}, where.fields));
   if (stems && where.cutting == Cutting::kFolded) {
     if (std::string form = accented_form(word, source); !form.empty())
-      ways.push_back(
+      alternatives.push_back(
           leaf_of(in, {kStemmed, std::move(form)}, where.fields, Query::Origin::kExpansion));
   }
-  add_synonyms(in, word, where, ways);
-  return ways;
+  add_synonyms(in, word, where, alternatives);
+  return alternatives;
 }
 
 // For text such as "t-shirt", which is cut into `words`, but may be a synonym as a whole.
@@ -111,12 +111,12 @@ QueryPart with_synonyms_of_whole(TokenReader& in, std::string_view text, TextFie
                                  std::vector<Query> words) {
   QueryPart all = join(Query::Kind::kAnd, std::move(words), in.options.nearness);
   if (!all.has_value()) return all;
-  std::vector<Query> ways;
-  ways.push_back(*std::move(all));
+  std::vector<Query> alternatives;
+  alternatives.push_back(*std::move(all));
   for (const CutFields& where : by_cutting(in.definition, fields))
     add_synonyms(in, where.cutting == Cutting::kPlain ? to_lower(text) : fold_words(text), where,
-                 ways);
-  return join(Query::Kind::kOr, std::move(ways));
+                 alternatives);
+  return join(Query::Kind::kOr, std::move(alternatives));
 }
 
 // Text without a word must not vanish from a pattern. No folded word has a blank.
@@ -157,25 +157,25 @@ Query completions_of(TokenReader& in, std::string_view word, TextFields fields) 
 // corrections.
 Query typed_word(TokenReader& in, std::string_view word, std::string_view source, CutFields where,
                  Typing typing) {
-  std::vector<Query> ways = ways_to_match(in, word, source, where);
-  if (typing.completes_last_word) ways.push_back(completions_of(in, word, where.fields));
+  std::vector<Query> alternatives = alternatives_for(in, word, source, where);
+  if (typing.completes_last_word) alternatives.push_back(completions_of(in, word, where.fields));
   if (const int typos = typing.allows_typos ? allowed_typos(word) : 0; typos != 0) {
-    ways.push_back(leaf_of(in,
-                           {.kind = TermPattern::Kind::kFuzzy,
-                            .text = std::string(word),
-                            .distance = typos,
-                            .allows_swaps = true,
-                            .is_prefix = typing.completes_last_word},
-                           where.fields, Query::Origin::kExpansion));
+    alternatives.push_back(leaf_of(in,
+                                   {.kind = TermPattern::Kind::kFuzzy,
+                                    .text = std::string(word),
+                                    .distance = typos,
+                                    .allows_swaps = true,
+                                    .is_prefix = typing.completes_last_word},
+                                   where.fields, Query::Origin::kExpansion));
   }
-  return *join(Query::Kind::kOr, std::move(ways));
+  return *join(Query::Kind::kOr, std::move(alternatives));
 }
 
 // What is typed between two separators of plain fields. FOLD may cut it further.
 struct TypedPart {
   std::string_view source;
   Typing typing;
-  bool is_alone = false;  // no part before it has a word to look for
+  bool is_first = false;  // no part before it has a word to look for
 };
 
 // Stop words are left out. A last word that may become one only raises scores, as "lord of th"
@@ -193,7 +193,7 @@ QueryPart typed_words(TokenReader& in, const TypedPart& part, CutFields where) {
     if (stops && !typing.completes_last_word) continue;
     Query query = stops ? completions_of(in, word, where.fields)
                         : typed_word(in, word, source, where, typing);
-    if (typing.completes_last_word && !(part.is_alone && words.empty()) &&
+    if (typing.completes_last_word && !(part.is_first && words.empty()) &&
         in.definition.stop_words.has_one_that_begins(word)) {
       words.push_back({.kind = Query::Kind::kOptional, .children = {std::move(query)}});
     } else {
@@ -205,10 +205,10 @@ QueryPart typed_words(TokenReader& in, const TypedPart& part, CutFields where) {
 
 // The parts of what is typed between two blanks.
 std::vector<Query> typed_parts(TokenReader& in, std::string_view text, TextFields fields,
-                               Typing typing, bool is_alone) {
+                               Typing typing, bool is_first) {
   std::vector<Query> parts;
   for_each_word(text, Cutting::kPlain, [&](std::string_view, std::string_view source) {
-    TypedPart part{source, typing, is_alone && parts.empty()};
+    TypedPart part{source, typing, is_first && parts.empty()};
     part.typing.completes_last_word &= source.end() == text.end();
     // If one kind of field drops the part, as FOLD does a dash or a stop word, both kinds drop it.
     bool is_left_out = false;
@@ -231,7 +231,7 @@ QueryPart query_of_word(TokenReader& in, std::string_view word, TextFields field
     cut_query_word(word, where.cutting, [&](std::string_view each, std::string_view source) {
       ++count;
       if (in.status().ok() && !is_stop_word(in, each, source, where.cutting))
-        words.push_back(*join(Query::Kind::kOr, ways_to_match(in, each, source, where)));
+        words.push_back(*join(Query::Kind::kOr, alternatives_for(in, each, source, where)));
     });
     // Only stop words vanish. Other text that is no word must not widen the query.
     if (count == 0) return Query();

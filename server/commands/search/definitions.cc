@@ -31,7 +31,8 @@ std::string obstacle_to_indexes(CommandContext& context) {
 }
 
 bool check_features(CommandContext& context, const search::Definition& definition) {
-  return definition.new_feature.empty() || check_format_version(context, definition.new_feature);
+  return definition.feature_of_version_17.empty() ||
+         check_format_version(context, definition.feature_of_version_17);
 }
 
 void store_definition(CommandContext& context, std::string_view name, resp::Arguments arguments,

@@ -48,7 +48,6 @@ bool is_storable_word(std::string_view word) {
 // that the dictionary has, or those that it lacks.
 std::vector<std::string> members_for_words(CommandContext& context, bool present) {
   std::vector<std::string> members;
-  if (context.arguments[1].size() > search::kMaxListedWordBytes) return members;
   const search::Dictionary dictionary(all_dictionaries(context), context.arguments[1]);
   absl::flat_hash_set<std::string_view> seen;
   base::LongLoop loop;
@@ -178,8 +177,7 @@ void ft_dictdel_command(CommandContext& context) {
 void ft_dictdump_command(CommandContext& context) {
   const std::string_view name = context.arguments[1];
   if (!check_dictionary_rights(context, name, kReadsKey)) return;
-  const search::Dictionary dictionary(all_dictionaries(context),
-                                      name.substr(0, search::kMaxListedWordBytes + 1));
+  const search::Dictionary dictionary(all_dictionaries(context), name);
   context.reply.set(dictionary.size());
   LongReply room(context);
   dictionary.visit_from({}, [&](std::string_view, std::string_view written) {

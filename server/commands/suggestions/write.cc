@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "server/commands/new_types.h"
 #include "server/commands/suggestions/handlers.h"
+#include "server/commands/type_versions.h"
 #include "server/engine/node.h"
 #include "server/engine/shown_text.h"
 #include "storage/search/unicode.h"
@@ -47,15 +47,10 @@ std::string with_16_bit_letters(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const search::DecodedLetter letter = search::first_letter(text);
-    const int32_t low = letter.code_point & 0xffff;
     if (letter.code_point <= 0xffff) {
       out += text.substr(0, letter.bytes);
-    } else if (low < 0x80) {
-      out += static_cast<char>(low);
     } else {
-      if (low >= 0x800) out += static_cast<char>(0xe0 | (low >> 12));
-      out += static_cast<char>((low >= 0x800 ? 0x80 : 0xc0) | ((low >> 6) & 0x3f));
-      out += static_cast<char>(0x80 | (low & 0x3f));
+      search::append_letter(letter.code_point & 0xffff, out);
     }
     text.remove_prefix(letter.bytes);
   }

@@ -10,10 +10,12 @@ void fill_in(Treatment& treatment, const Treatment& other) {
   };
   if (rank(other) > rank(treatment)) {
     treatment.field = other.field;
-    treatment.twin = other.twin;
+    treatment.other_cutting = other.other_cutting;
     treatment.is_field_named = other.is_field_named;
-  } else if (rank(other) == rank(treatment) && rank(other) >= 2 && treatment.twin == nullptr) {
-    treatment.twin = other.field->cutting != treatment.field->cutting ? other.field : other.twin;
+  } else if (rank(other) == rank(treatment) && rank(other) >= 2 &&
+             treatment.other_cutting == nullptr) {
+    treatment.other_cutting =
+        other.field->cutting != treatment.field->cutting ? other.field : other.other_cutting;
   }
   if (treatment.tags == nullptr) treatment.tags = other.tags;
   if (treatment.summary == nullptr) treatment.summary = other.summary;

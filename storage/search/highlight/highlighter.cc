@@ -69,8 +69,8 @@ std::string Highlighter::rewrite_text(std::string_view text, const Treatment& tr
   std::vector<Hit> hits;
   if (treatment.field != nullptr && treatment.has_clause())
     hits = words_.find_in(text, *treatment.field);
-  if (treatment.twin != nullptr && treatment.has_clause())
-    hits = merge_hits(hits, words_.find_in(text, *treatment.twin), budget_);
+  if (treatment.other_cutting != nullptr && treatment.has_clause())
+    hits = merge_hits(hits, words_.find_in(text, *treatment.other_cutting), budget_);
   return marked_text(text, hits, treatment, budget_);
 }
 

@@ -13,7 +13,7 @@
 namespace kvorum::search::highlight {
 namespace {
 
-bool has_only_whole_letters(std::string_view text) {
+bool is_valid_utf8(std::string_view text) {
   for (; !text.empty(); text.remove_prefix(first_letter_bytes(text))) {
     if (first_letter(text).code_point < 0) return false;
   }
@@ -52,7 +52,7 @@ class ClauseReader {
       in_.fail(base::concat("ERR ", name, " is limited to ", kMaxMarkBytes, " bytes"));
       return {};
     }
-    if (is_on_json_ && !has_only_whole_letters(text))
+    if (is_on_json_ && !is_valid_utf8(text))
       in_.fail(base::concat("ERR ", name, " must be valid UTF-8 for JSON documents"));
     return std::string(text);
   }

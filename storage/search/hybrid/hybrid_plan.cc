@@ -25,7 +25,7 @@ uint64_t take_hybrid_size(ArgumentReader& in, std::string_view option) {
   return size;
 }
 
-double take_hybrid_weight(ArgumentReader& in, std::string_view option) {
+double take_finite_real(ArgumentReader& in, std::string_view option) {
   const double weight = in.take_real(option);
   if (!std::isfinite(weight)) in.fail(base::concat("Invalid ", option, " value: it is not finite"));
   return weight;
@@ -159,7 +159,7 @@ void HybridParser::read_vector_method(std::string_view method) {
       similar_.radius = value.take_real(name);
       if (*similar_.radius < 0) value.fail("Invalid RADIUS value: it is negative");
     } else if (name == "EPSILON") {
-      similar_.epsilon = take_hybrid_weight(value, name);
+      similar_.epsilon = take_finite_real(value, name);
       if (similar_.epsilon <= 0) value.fail("Invalid EPSILON value: it must be positive");
     } else {
       value.take_real(name);  // SHARD_K_RATIO changes nothing without shards
@@ -213,8 +213,7 @@ void HybridParser::read_combine() {
       if (fusion.rank_constant < 0 || fusion.rank_constant > static_cast<double>(kMaxRankConstant))
         value.fail(base::concat("Invalid CONSTANT value: it must be from 0 to ", kMaxRankConstant));
     } else {
-      (name == "ALPHA" ? fusion.text_weight : fusion.vector_weight) =
-          take_hybrid_weight(value, name);
+      (name == "ALPHA" ? fusion.text_weight : fusion.vector_weight) = take_finite_real(value, name);
     }
   };
   // redis-py sends no count for a method without options.

@@ -8,6 +8,7 @@
 #include "storage/types/stream/stream_change.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
+#include "storage/values/name_prefix.h"
 #include "storage/values/relocation.h"
 
 namespace kvorum::storage {
@@ -15,13 +16,6 @@ namespace kvorum::storage {
 namespace {
 
 Tree tree_by_name() { return {Elements::Order::kName, RowTail::kValue, 0}; }
-
-// The least name above all that begin with `prefix`. REQUIRES: there is one.
-std::string name_after_prefix(std::string prefix) {
-  while (prefix.back() == '\xff') prefix.pop_back();
-  prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
-  return prefix;
-}
 
 }  // namespace
 
@@ -123,7 +117,7 @@ StreamRange<Part> Stream::between(std::string_view first, std::string last) cons
 template <typename Part>
 StreamRange<Part> Stream::with_prefix(std::string_view first, size_t prefix_bytes) const {
   const Tree& rows = tree(part_of(first));
-  const std::string end = name_after_prefix(std::string(first.substr(0, prefix_bytes)));
+  const std::string end = *name_after_prefix(std::string(first.substr(0, prefix_bytes)));
   return {rows, rows.lower_bound(first), rows.rank_of(rows.lower_bound(end))};
 }
 
@@ -163,7 +157,7 @@ StreamRange<StreamPending> Stream::pending_of(std::string_view group, std::strin
 StreamRange<StreamReference> Stream::pending_in_any_group(StreamId first, StreamId last) const {
   constexpr StreamPart kIndex = StreamPart::kPendingById;
   const Tree& rows = tree(kIndex);
-  const std::string end = name_after_prefix(stream_name::reference(kIndex, {.id = last}));
+  const std::string end = *name_after_prefix(stream_name::reference(kIndex, {.id = last}));
   return {rows, rows.lower_bound(stream_name::reference(kIndex, {.id = first})),
           rows.rank_of(rows.lower_bound(end))};
 }

@@ -9,20 +9,21 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/types/suggestions/folded_letters.h"
+#include "storage/values/name_prefix.h"
 
 namespace kvorum::storage {
 namespace {
 
-// A *stem* is the folded prefix, or what one edit makes of it. Each key that begins with a stem
-// matches. Stems may overlap, so a suggestion can be offered more than once.
+// A *variant* is the folded prefix, or what one edit makes of it. Each key that begins with a
+// variant matches. Variants may overlap, so a suggestion can be offered more than once.
 class CompletionSearch {
  public:
   CompletionSearch(const SuggestionIndex& index, const CompletionQuery& query)
       : index_(index), query_(query), letters_(append_folded_letters(query.prefix, folded_)) {}
 
   std::vector<Completion> run() {
-    search_stem(folded_, letters_);
-    if (query_.fuzzy) search_edited_stems();
+    search_variant(folded_, letters_);
+    if (query_.fuzzy) search_edited_variants();
     std::vector<Completion> found;
     found.reserve(best_.size());
     for (const Candidate& each : best_)
@@ -77,10 +78,10 @@ class CompletionSearch {
     if (best_.size() > query_.most) best_.erase(std::prev(best_.end()));
   }
 
-  void offer_all(Elements::Place place, std::string_view stem) {
+  void offer_all(Elements::Place place, std::string_view variant) {
     for (; !place.at_end(); place.next()) {
       const Row row = place.row();
-      if (!row.name.starts_with(stem)) return;
+      if (!row.name.starts_with(variant)) return;
       offer(IndexedSuggestion::of(row.name, row.value));
     }
   }
@@ -89,14 +90,6 @@ class CompletionSearch {
   void offer_equal(std::string folded) {
     folded += '\0';
     offer_all(index_.by_letters.lower_bound(folded), folded);
-  }
-
-  // The first key after all that begin with the stem.
-  Elements::Place place_after(std::string stem) const {
-    while (stem.ends_with('\xff')) stem.pop_back();
-    if (stem.empty()) return index_.by_letters.end();
-    stem.back() = static_cast<char>(static_cast<unsigned char>(stem.back()) + 1);
-    return index_.by_letters.lower_bound(stem);
   }
 
   // Calls visit(head + letter) for each letter that follows `head` in some key.
@@ -112,47 +105,49 @@ class CompletionSearch {
       previous = longer;
       // In other keys, a lone lead byte may begin a whole letter.
       const bool is_lone = letter.size() == 1 && static_cast<unsigned char>(letter.front()) >= 0xc0;
-      place = place_after(is_lone ? base::concat(head, rest.substr(0, kLongestLetter)) : longer);
+      place = place_after_prefix(
+          index_.by_letters, is_lone ? base::concat(head, rest.substr(0, kLongestLetter)) : longer);
       loop_.step();
     }
   }
 
-  void search_edited_stems() {
+  void search_edited_variants() {
     for (std::string_view rest = folded_; !rest.empty();) {
       const std::string_view head(folded_.data(), rest.data());
       const std::string_view tail = rest.substr(first_letters(rest, 1).size());
-      search_stem(base::concat(head, tail), letters_ - 1);
-      if (tail.empty()) return;  // that stem covers every edit of the last letter
+      search_variant(base::concat(head, tail), letters_ - 1);
+      if (tail.empty()) return;  // that variant covers every edit of the last letter
       visit_longer_heads(head, [&](const std::string& longer) {
         if (folded_.starts_with(longer)) return;
-        search_stem(base::concat(longer, tail), letters_);
-        search_stem(base::concat(longer, rest), letters_ + 1);
+        search_variant(base::concat(longer, tail), letters_);
+        search_variant(base::concat(longer, rest), letters_ + 1);
       });
       rest = tail;
     }
   }
 
-  void search_stem(const std::string& stem, size_t stem_letters) {
+  void search_variant(const std::string& variant, size_t variant_letters) {
     const Tree& keys = index_.by_letters;
-    const Elements::Place first = keys.lower_bound(stem);
+    const Elements::Place first = keys.lower_bound(variant);
     loop_.step();
-    if (first.at_end() || !first.row().name.starts_with(stem)) return;
-    const uint64_t rows = keys.rank_of(place_after(stem)) - keys.rank_of(first);
-    if (rows <= 4 * kRowsPerSeek || rows / 4 <= query_.most) return offer_all(first, stem);
+    if (first.at_end() || !first.row().name.starts_with(variant)) return;
+    const uint64_t rows =
+        keys.rank_of(place_after_prefix(index_.by_letters, variant)) - keys.rank_of(first);
+    if (rows <= 4 * kRowsPerSeek || rows / 4 <= query_.most) return offer_all(first, variant);
     // The weight of an exact match does not count, so its group says nothing about its score.
-    if (stem_letters == letters_) offer_equal(stem);
-    if (stem_letters + 1 == letters_)
-      visit_longer_heads(stem, [this](const std::string& longer) { offer_equal(longer); });
-    if (!search_groups(stem, rows / kRowsPerSeek)) offer_all(first, stem);
+    if (variant_letters == letters_) offer_equal(variant);
+    if (variant_letters + 1 == letters_)
+      visit_longer_heads(variant, [this](const std::string& longer) { offer_equal(longer); });
+    if (!search_groups(variant, rows / kRowsPerSeek)) offer_all(first, variant);
   }
 
-  // False if it has used up its seeks: then reading all keys of the stem is quicker.
-  bool search_groups(std::string_view stem, uint64_t seeks) {
-    // What an edited stem shares with the prefix itself has been searched before.
-    const bool edited = counts_edit(stem);
+  // False if it has used up its seeks: then reading all keys of the variant is quicker.
+  bool search_groups(std::string_view variant, uint64_t seeks) {
+    // What an edited variant shares with the prefix itself has been searched before.
+    const bool edited = counts_edit(variant);
     const size_t best_length = query_.prefix.size();
     for (SuggestionGroup from; seeks > 0; --seeks, loop_.step()) {
-      const Elements::Place place = index_.by_group.lower_bound(from.name_with(stem));
+      const Elements::Place place = index_.by_group.lower_bound(from.name_with(variant));
       if (place.at_end()) return true;
       const std::string_view name = place.row().name;
       const SuggestionGroup group = SuggestionGroup::of_name(name);
@@ -163,21 +158,21 @@ class CompletionSearch {
       const float bound = score_of(weight, group.letters(), edited);
       if (is_full() && bound < worst().score) {
         from = weight > 0 && group.letters() >= best_length ? group.lighter() : group.longer();
-      } else if (name.substr(SuggestionGroup::kBytes) < stem) {
+      } else if (name.substr(SuggestionGroup::kBytes) < variant) {
         from = group;
       } else {
-        offer_group(place, group.name_with(stem), bound);
+        offer_group(place, group.name_with(variant), bound);
         from = group.longer();
       }
     }
     return false;
   }
 
-  void offer_group(Elements::Place place, std::string_view grouped_stem, float bound) {
+  void offer_group(Elements::Place place, std::string_view grouped_variant, float bound) {
     for (; !place.at_end(); place.next()) {
       const Row row = place.row();
       const std::string_view key = row.name.substr(SuggestionGroup::kBytes);
-      if (!row.name.starts_with(grouped_stem) || !may_enter({bound, key})) return;
+      if (!row.name.starts_with(grouped_variant) || !may_enter({bound, key})) return;
       offer(IndexedSuggestion::of(key, row.value));
     }
   }

@@ -108,7 +108,7 @@ TEST_F(SearchWordLists, PastALimitNothingIsAdded) {
   check("FT.SYNDUMP i -> *0\nFT.DICTDUMP d -> *0");
   for (size_t i = 0; i < search::kMaxGroupsOfWord; ++i)
     check(base::concat("FT.SYNUPDATE i g", i, " car -> +OK"));
-  check("FT.SYNUPDATE i g bus car -> -ERR the word `car` is limited to 16 groups");
+  check("FT.SYNUPDATE i g bus car -> -ERR the word `car` can be in at most 16 groups");
 }
 
 TEST_F(SearchWordLists, UnknownWordsGetCorrectionsByTheirShareOfKeys) {

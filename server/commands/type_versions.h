@@ -1,4 +1,5 @@
-// Keeps a type of value out of the log until all who read the log know it. Belongs to the loop.
+// Refuses to create a type of value until every node and region can read it from the log. Belongs
+// to the loop.
 #pragma once
 
 #include "base/text.h"
