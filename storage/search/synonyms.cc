@@ -68,12 +68,16 @@ absl::StatusOr<std::vector<std::string>> Synonyms::members_to_add(
   base::LongLoop loop;
   for (const std::string_view word : words) {
     loop.step(16);
-    if (std::string lower = to_lower(word); !lists_.has(of_group, lower))
+    if (std::string lower = to_lower(word); in_group == 0 || !lists_.has(of_group, lower))
       added.insert(std::move(lower));
     if (in_group + added.size() > kMaxSynonymsInGroup)
       return past_synonym_limit("a group of synonyms is limited to", kMaxSynonymsInGroup, "words");
   }
-  if (lists_.range_of(list_name({index_, kWordsOfGroup})).count + added.size() > kMaxSynonyms)
+  const auto would_exceed = [&](std::string_view list) {
+    return lists_.range_of(list).count + added.size() > kMaxSynonyms;
+  };
+  // The size of the whole set is quicker to find.
+  if (would_exceed({}) && would_exceed(list_name({index_, kWordsOfGroup})))
     return past_synonym_limit("an index is limited to", kMaxSynonyms, "synonyms");
   std::set<std::string> members;
   for (const std::string& word : added) {
@@ -82,8 +86,14 @@ absl::StatusOr<std::vector<std::string>> Synonyms::members_to_add(
     if (const std::string folded = fold_words(word); folded != word && !folded.empty())
       of_word.push_back(list_name({index_, kGroupsOfFolded, folded}));
     for (const std::string& list : of_word) {
-      if (lists_.has(list, group)) continue;
-      if (lists_.range_of(list).count >= kMaxGroupsOfWord)
+      size_t others = 0;
+      bool is_there = false;
+      lists_.visit(list, {}, [&](std::string_view each) {
+        is_there = each == group;
+        return !is_there && ++others <= kMaxGroupsOfWord;
+      });
+      if (is_there) continue;
+      if (others >= kMaxGroupsOfWord)
         return past_synonym_limit(base::concat("the word `", excerpt(word), "` can be in at most"),
                                   kMaxGroupsOfWord, "groups");
       members.insert(base::concat(list, group));

@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -41,6 +42,8 @@ class TermMatcher final : public Matcher {
   std::bitset<256> hints_that_allow_it() const override;
 
  private:
+  static constexpr size_t kManyTerms = 64;
+
   struct Term {
     TermNumber number = 0;
     uint32_t documents = 0;
@@ -61,6 +64,12 @@ class TermMatcher final : public Matcher {
     DocumentPage& found;
     PageScores* scores;
   };
+  // Looking up very many terms takes as long for a few documents as for their whole page. A search
+  // asks for a page in portions, so the first group's matches on it are kept.
+  struct KeptPage {
+    DocumentPage found{0};
+    std::unique_ptr<PageScores> scores = nullptr;  // null until one is needed
+  };
 
   bool add_to_last_group(TermNumber number);
   void add_exact(std::string_view text);
@@ -69,6 +78,10 @@ class TermMatcher final : public Matcher {
   [[nodiscard]] bool is_used_in(Language language, TermNumber word) const;
 
   [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
+  // Counts the candidates, and says whether their page will have so many that it pays to keep it.
+  [[nodiscard]] bool is_worth_keeping_page(const Finding& finding);
+  void find_in_first_group(const Finding& finding);
+  void keep_page(DocumentNumber page, bool with_scores);
   void find(Group& group, const Finding& finding);
   void find_by_postings(const Group& group, Term& term, const Finding& finding);
   void find_by_extract(Group& group, DocumentNumber document, const Finding& finding);
@@ -83,6 +96,10 @@ class TermMatcher final : public Matcher {
   uint64_t postings_ = 0;
   std::bitset<256> allowed_hints_ =
       std::bitset<256>().set();  // the next_words that a match may have
+  TermSet expanded_;             // empty unless the first group has just these terms
+  std::unique_ptr<KeptPage> kept_page_;
+  DocumentNumber asked_page_ = 0;
+  size_t asked_in_page_ = 0, asked_in_page_before_ = 0;  // candidates
   // Where mark() goes on.
   size_t marked_groups_ = 0, marked_terms_ = 0;
   DocumentNumber next_to_mark_ = 0;
@@ -142,6 +159,7 @@ void TermMatcher::add_expanded_terms() {
   context_.expanded_terms += terms.size();
   if (terms.size() == 0 || !budget.may_allocate(terms.size() * sizeof(Term))) return;
   groups_.back().terms.reserve(terms.size());
+  if (terms.size() > kManyTerms && query_.terms.size() == 1) expanded_.add_all(terms);
   for (TermNumber from = 0; terms.size() != 0;) {
     const DocumentPage page = terms.take_first(from, DocumentPage::kSize);
     from = page.first_number();
@@ -233,7 +251,7 @@ void TermMatcher::keep_matches(DocumentPage& documents, PageScores* scores) {
   const size_t count = candidates.size();
   documents.clear();
   if (groups_.empty()) return;
-  find(groups_.front(), {candidates, count, documents, scores});
+  find_in_first_group({candidates, count, documents, scores});
   const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr && groups_.size() > 1);
   for (Group& group : std::span(groups_).subspan(1)) {
     DocumentPage found(candidates.first_number());
@@ -242,12 +260,53 @@ void TermMatcher::keep_matches(DocumentPage& documents, PageScores* scores) {
   }
 }
 
-void TermMatcher::find(Group& group, const Finding& finding) {
-  if (&group == &groups_.front() && is_worth_reading_extracts(finding.candidate_count)) {
+bool TermMatcher::is_worth_keeping_page(const Finding& finding) {
+  if (const DocumentNumber page = finding.candidates.first_number(); page != asked_page_) {
+    asked_page_ = page;
+    asked_in_page_before_ = std::exchange(asked_in_page_, 0);
+  }
+  asked_in_page_ += finding.candidate_count;
+  // A single document may be one that is about to change, on any page.
+  const size_t expected =
+      std::max(asked_in_page_, finding.candidate_count > 1 ? asked_in_page_before_ : 0);
+  return !is_worth_reading_extracts(expected);
+}
+
+void TermMatcher::find_in_first_group(const Finding& finding) {
+  Group& group = groups_.front();
+  const DocumentNumber page = finding.candidates.first_number();
+  const bool has_many = group.terms.size() > kManyTerms;
+  const bool is_kept = kept_page_ != nullptr && kept_page_->found.first_number() == page &&
+                       (finding.scores == nullptr || kept_page_->scores != nullptr);
+  if (has_many && (is_worth_keeping_page(finding) || is_kept)) {
+    if (!is_kept) keep_page(page, finding.scores != nullptr);
+    finding.found = finding.candidates;
+    finding.found.keep_only(kept_page_->found);
+    if (finding.scores == nullptr) return;
+    finding.found.for_each(
+        [&](DocumentNumber each) { (*finding.scores)[each] = (*kept_page_->scores)[each]; });
+  } else if (is_worth_reading_extracts(finding.candidate_count)) {
     finding.candidates.for_each(
         [&](DocumentNumber each) { find_by_extract(group, each, finding); });
-    return;
+  } else {
+    find(group, finding);
   }
+}
+
+// It also judges documents that have changed, but nobody asks for those.
+void TermMatcher::keep_page(DocumentNumber page, bool with_scores) {
+  if (kept_page_ == nullptr) kept_page_ = std::make_unique<KeptPage>();
+  if (with_scores && kept_page_->scores == nullptr) {
+    context_.budget.check_limits(sizeof(PageScores));
+    kept_page_->scores = std::make_unique_for_overwrite<PageScores>();
+  }
+  kept_page_->found = DocumentPage(page);
+  DocumentPage all(page);
+  for (DocumentNumber at = 0; at < DocumentPage::kSize; ++at) all.add(page + at);
+  find(groups_.front(), {all, DocumentPage::kSize, kept_page_->found, kept_page_->scores.get()});
+}
+
+void TermMatcher::find(Group& group, const Finding& finding) {
   const DocumentNumber front = finding.candidates.front(), back = finding.candidates.back();
   for (Term& term : group.terms) {
     if (!context_.budget.spend()) return;
@@ -289,9 +348,11 @@ void TermMatcher::find_by_extract(Group& group, DocumentNumber document, const F
   const Document& stored = context_.index.documents()[document];
   const TermCell cell =
       is_of_words() ? stored.words() : TermCell{values_in(stored.extract(), query_.field->number)};
-  if (!context_.budget.spend(kStepsPerLookup * (1 + cell.bytes.size() / 2))) return;
+  const bool has_set = expanded_.size() != 0;
+  if (!context_.budget.spend(kTreeSteps + cell.bytes.size() * (has_set ? 1 : 4))) return;
   absl::InlinedVector<Term*, 8> terms;
   cell.for_each_term([&](TermNumber number, const Occurrences&) {
+    if (has_set && !expanded_.has(number)) return;
     const auto term = std::ranges::lower_bound(group.terms, number, {}, &Term::number);
     if (term != group.terms.end() && term->number == number) terms.push_back(&*term);
   });

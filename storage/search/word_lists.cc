@@ -46,7 +46,9 @@ void WordLists::visit(std::string_view list, std::string_view first,
 }
 
 RowRange WordLists::range_of(std::string_view list) const {
-  return set_ == nullptr ? RowRange() : range_with_prefix(set_->elements(hash_seed_), list);
+  if (set_ == nullptr) return {};
+  const storage::Elements members = set_->elements(hash_seed_);
+  return list.empty() ? RowRange{0, members.size()} : range_with_prefix(members, list);
 }
 
 }  // namespace kvorum::search

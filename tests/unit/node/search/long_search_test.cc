@@ -96,6 +96,38 @@ TEST_F(LongSearch, PatternsAreExpandedInSlicesWhileTermsComeAndGo) {
   }
 }
 
+TEST_F(LongSearch, APatternWithManyWordsScoresEachKeyAsIfItWereAskedAlone) {
+  check("FT.CREATE i SCHEMA w TEXT -> +OK");
+  const auto write_words = [this](uint64_t key) {
+    std::string text = random_.one_in(3) ? "x" : "y";
+    for (uint64_t left = random_.below(4); left > 0; --left)
+      text += base::concat(" ab", random_.below(1 + random_.below(3000)));
+    execute(*client, {"HSET", base::concat("k", key), "w", text});
+  };
+  for (uint64_t key = 0; key < 10'000; ++key) write_words(key);
+  settle();
+  take(*client);
+  reader_ = &connect();
+  for (const char* query : {"ab*", "x ab*", "\"y\" ~ab*"}) {
+    const Words words = {"FT.SEARCH", "i", query, "NOCONTENT", "WITHSCORES", "LIMIT", "0", "10000"};
+    const std::string all = at_once(words);
+    for (int i = 0; i < 100; ++i) {
+      const std::string key = base::concat("k", random_.below(10'000));
+      const std::string alone =
+          run_waiting({"FT.SEARCH", "i", query, "NOCONTENT", "WITHSCORES", "INKEYS", "1", key});
+      ASSERT_TRUE(alone == "*1\r\n:0\r\n" ? !all.contains(key + "\r")
+                                          : all.contains(alone.substr(8)))
+          << query << alone;
+    }
+    host.us_per_look = 600;
+    while (execute(*reader_, words) != Execution::kDone) tick();
+    EXPECT_NE(reader_->waits_for, nullptr);
+    for (; reader_->waits_for != nullptr; tick()) write_words(random_.below(10'000));
+    EXPECT_TRUE(late_reply(*reader_) == all) << query;
+    take(*client);
+  }
+}
+
 TEST_F(LongSearch, TheTimeForPatternsCountsForTheCommand) {
   prepare_unique();
   EXPECT_EQ(run_waiting(with_vector("FT.SEARCH", "*zz*", "TIMEOUT 3")),
