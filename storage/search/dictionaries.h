@@ -1,5 +1,5 @@
 // The dictionaries of FT.SPELLCHECK: one list (word_lists.h) for each in storage::kDictionariesKey.
-// A word is stored folded (folding.h), and is found so. If it was written otherwise, a zero byte
+// A word is stored in its folded_form(), and is found so. If it was written otherwise, a zero byte
 // and that form follow. A view, valid until that key changes. One thread.
 #pragma once
 
@@ -23,6 +23,9 @@ class Dictionary {
   [[nodiscard]] static std::string_view shortened(std::string_view name) {
     return name.substr(0, kMaxListedWordBytes + 1);
   }
+
+  // Only the lower case if folding would drop symbols, as from "c++".
+  [[nodiscard]] static std::string folded_form(std::string_view word);
 
   [[nodiscard]] uint64_t size() const { return all_.range_of(list_).count; }
   // In exactly this case.

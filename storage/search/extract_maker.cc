@@ -182,10 +182,11 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
         if (++words % TermTable::kMaxPrefetched == 0) add_waiting_words(column);
       });
       add_waiting_words(column);
-      // As a value of their own, so that they lie in no phrase.
-      if (!accented.empty()) storage::append_varint(value_mark({weight, field.bit}), cell_);
-      for (Cells forms(accented); !forms.at_end(); loop.step())
+      // Each as a value of its own, so that it is next to no word.
+      for (Cells forms(accented); !forms.at_end(); loop.step()) {
+        storage::append_varint(value_mark({weight, field.bit}), cell_);
         add_term(forms.next(), column, cell_);
+      }
       length += words * weight;
     });
   }

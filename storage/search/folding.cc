@@ -110,10 +110,16 @@ void for_each_folded_word(std::string_view text, VisitWord visit) {
 }
 
 std::string accented_form(std::string_view word, std::string_view source) {
-  if (base::equal_ignoring_case(word, source)) return {};
+  // A source that is much longer has given many words, each of which would repeat it.
+  if (base::equal_ignoring_case(word, source) || source.size() > 4 * word.size()) return {};
   std::string lower = to_lower(source);
   if (lower == word) lower.clear();
   return lower;
+}
+
+bool is_accented_form(std::string_view term) {
+  const auto is_ascii = [](char c) { return absl::ascii_isascii(static_cast<unsigned char>(c)); };
+  return !std::ranges::all_of(term, is_ascii) && fold_words(term) != term;
 }
 
 std::string fold_words(std::string_view text) {

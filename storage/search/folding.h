@@ -16,5 +16,7 @@ void for_each_folded_word(std::string_view text, VisitWord visit);
 // Stemmers go by accents, as in the Spanish ending "-ación". So a field with FOLD also has each
 // word as it is written, in lower case. Empty if that is the folded word.
 [[nodiscard]] std::string accented_form(std::string_view word, std::string_view source);
+// For a term of such a field. Only stems lead to these forms: patterns and corrections skip them.
+[[nodiscard]] bool is_accented_form(std::string_view term);
 
 }  // namespace kvorum::search

@@ -114,7 +114,9 @@ class EverythingMatcher final : public Matcher {
     return true;
   }
   void keep_matches(DocumentPage& documents, PageScores* scores) override {
-    if (scores == nullptr || query_.weight == 0) return set_scores(documents, scores, 0);
+    // It may stand in for a word with too many completions.
+    if (scores == nullptr || query_.weight == 0 || query_.kind != Query::Kind::kEverything)
+      return set_scores(documents, scores, 0);
     documents.for_each(
         [&](DocumentNumber each) { (*scores)[each] = query_.weight * scorer_.of_word(each, 1); });
   }

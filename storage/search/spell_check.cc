@@ -17,9 +17,7 @@ namespace {
 bool is_correction_in(const Index& index, WordInFields word, QueryBudget& budget) {
   const std::string_view text = index.words().text_of(word.term);
   TextFields fields = word.fields;
-  if (const TextFields folded = index.definition().folded_fields;
-      folded != 0 && fold_words(text) != text)
-    fields &= ~folded;
+  if (is_accented_form(text)) fields &= ~index.definition().folded_fields;
   if ((fields & index.definition().text_fields) == 0) return false;
   for (PostingList::Cursor cursor(index.words().postings(word.term), 0);
        !cursor.at_end() && budget.spend(); cursor.skip(1)) {
@@ -54,7 +52,7 @@ SpellCheck::SpellCheck(const SpellingRequest& request, const Index& index,
   QueryContext context{index, {}, budget, Scorer({}, index), expansions};
   for (const Query& query : request.unknown.query.children) {
     const TermPattern& fuzzy = query.terms.front();
-    std::string folded = fold_words(fuzzy.text);
+    std::string folded = Dictionary::folded_form(fuzzy.text);
     if (!budget.status().ok() || is_excluded(folded)) continue;
     Unknown& unknown = unknown_.emplace_back(
         fuzzy.text, TermPattern{fuzzy.kind, std::move(folded), fuzzy.distance});

@@ -12,6 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "storage/search/expansions.h"
+#include "storage/search/folding.h"
 #include "storage/search/limits.h"
 #include "storage/search/term_patterns.h"
 
@@ -159,11 +160,18 @@ void TermMatcher::add_expanded_terms() {
   context_.expanded_terms += terms.size();
   if (terms.size() == 0 || !budget.may_allocate(terms.size() * sizeof(Term))) return;
   groups_.back().terms.reserve(terms.size());
+  const Definition& definition = context_.index.definition();
+  const bool is_for_folded_fields =
+      is_of_words() && definition.folded_fields != 0 &&
+      (query_.text_fields & definition.text_fields & ~definition.folded_fields) == 0;
   if (terms.size() > kManyTerms && query_.terms.size() == 1) expanded_.add_all(terms);
   for (TermNumber from = 0; terms.size() != 0;) {
     const DocumentPage page = terms.take_first(from, DocumentPage::kSize);
     from = page.first_number();
-    page.for_each([this](TermNumber number) { add_to_last_group(number); });
+    page.for_each([&](TermNumber number) {
+      if (!is_for_folded_fields || !is_accented_form(column_.text_of(number)))
+        add_to_last_group(number);
+    });
   }
 }
 

@@ -23,6 +23,7 @@ READ_VALUE = {
     "stream": "XINFO STREAM {} FULL COUNT 0",
     "ReJSON-RL": "JSON.GET {}",
     "MBbloom--": "BF.CARD {}",
+    "trietype0": 'FT.SUGGET {} "" MAX 1000 WITHSCORES WITHPAYLOADS',
 }
 
 

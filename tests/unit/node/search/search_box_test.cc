@@ -156,6 +156,8 @@ TEST_F(SearchBox, ABeginningOfTooManyWordsDoesNotNarrowTheSearch) {
   run({"HSET", "numbers", "note", numbers});
   EXPECT_EQ(type("lego 4"), "b");
   EXPECT_EQ(type("lego 47"), "");
+  run({"HSET", "e", "name", "4 long words here"});
+  EXPECT_THAT(type("4"), testing::StartsWith("e a b"));
   EXPECT_EQ(type("47"), "numbers");
 }
 
@@ -169,6 +171,22 @@ TEST_F(SearchBox, StemsGoByTheAccentsThatFoldingDrops) {
       EXPECT_EQ(find(typed, base::concat("LANGUAGE ", language)), "k") << typed;
     }
   }
+}
+
+TEST_F(SearchBox, AccentedFormsChangeNoPatternOrDistance) {
+  check(R"(
+    FT.CREATE i SCHEMA name TEXT FOLD -> +OK
+    HSET a name cafe,vanille,fraise,creme -> :1
+    HSET b name café,vanille,fraise,crème -> :1
+    HSET c name straße -> :1)");
+  EXPECT_EQ(find("café crème", "SLOP 0"), "");
+  EXPECT_EQ(find("caf*"), "a b");
+  EXPECT_EQ(find("w'stra?e'"), "");
+  const size_t before = index_bytes();
+  std::string ligatures;
+  for (int i = 0; i < 2000; ++i) ligatures += "ﷺ";
+  run({"HSET", "d", "name", ligatures});
+  EXPECT_LT(index_bytes() - before, 3 * ligatures.size());
 }
 
 TEST_F(SearchBox, ManyTextsTogetherHaveTheLimitOfAQuery) {

@@ -148,6 +148,8 @@ TEST_F(SearchWordLists, DictionariesAddAndExcludeWords) {
   EXPECT_EQ(spell("helo", "TERMS INCLUDE d"),
             "*1 *3 +TERM helo *5 *2 0.5 hello *2 0.25 held *2 0.25 help *2 0 Helot *2 0 hero");
   EXPECT_EQ(spell("hero HELOT", "TERMS EXCLUDE d"), "*0");
+  check("FT.DICTADD signs c++ !!! -> :2");
+  EXPECT_EQ(spell("c ☕", "TERMS EXCLUDE signs"), "*2 *3 +TERM c *0 *3 +TERM ☕ *0");
   EXPECT_EQ(spell("hero", "TERMS EXCLUDE none"), "-Dict does not exist: none");
 }
 
