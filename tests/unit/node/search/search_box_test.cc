@@ -24,7 +24,7 @@ class SearchBox : public SearchFixture {
     return find_with(base::concat(rest, " $q=>{$text: true", attributes, "}"), text);
   }
   std::string find_with(const std::string& query, std::string_view parameter) {
-    const std::string reply =
+    std::string reply =
         shown(run_waiting({"FT.SEARCH", "i", query, "NOCONTENT", "LIMIT", "0", "1000", "PARAMS",
                            "2", "q", std::string(parameter), "DIALECT", "2"}));
     if (reply.starts_with('-')) return reply;
