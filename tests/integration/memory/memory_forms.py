@@ -326,6 +326,10 @@ end)""", [
     form("FT.AGGREGATE i * SORTBY 1 @t MAX 1000000 WITHCURSOR COUNT 1 MAXIDLE 500", times=100,
          tolerates="INDEX_CURSOR_LIMIT"),
     form("FT.TAGVALS i t", times=2),
+    form(f"FT.PROFILE i SEARCH QUERY all {ALL_RESULTS} HIGHLIGHT ESCAPE HTML", times=2),
+    *(form(f"{command} i", Long("all|", "", "all", 100_000), times=2)
+      for command in ("FT.EXPLAIN", "FT.EXPLAINCLI")),
+    form("FT.SPELLCHECK i wx000000 DISTANCE 4", times=2, tolerates="may match at most"),
     form("FT.ADD i hnew{i} 1 REPLACE FIELDS", NEW_PAIRS),
     form("FT.DEL i h{index}{pad}"),
     form("FT.GET i h{index}{pad}"),
@@ -536,6 +540,24 @@ FILTERS = DataSet("bloom", BALLAST, [
     form("BF.LOADCHUNK new{i} 1", Dump("EVAL return(redis.call('BF.SCANDUMP','k',0)[2]) 0")),
 ], setup=(("BF.RESERVE k 0.01 40000000",),))
 
+WORD_LISTS = DataSet("word-lists", BALLAST, [
+    form("FT.DICTADD d", NEW, times=3, tolerates="limited to"),
+    form("FT.DICTDEL d", NEW, times=3, before=[("FT.DICTADD d", NEW._replace(most=4000))]),
+    form("FT.DICTDUMP d", times=100, before=[("FT.DICTADD d", NEW._replace(most=4000))]),
+    form("FT.SYNUPDATE i g{i}", Many("s{i}{n}" + "v" * 900, most=128), times=100,
+         tolerates="at most 16"),
+    form("FT.SYNDUMP i", times=100,
+         before=[("FT.SYNUPDATE i g", Many("{n}" + "v" * 900, most=128))]),
+    form("FT.HYBRID i SEARCH * VSIM @v $v KNN 2 K 100000 COMBINE RRF 2 WINDOW 100000 LOAD * "
+         "PARAMS 2 v a", times=24, before=[("HSET h v a w", Long(request_bytes=1_000_000))]),
+    form("FT.SUGADD k {index} 1"),
+    form("FT.SUGADD k s{i} 1 PAYLOAD", Long(request_bytes=1_000_000), times=24),
+    form("FT.SUGDEL k {index}"),
+    form("FT.SUGGET k s WITHPAYLOADS", times=100,
+         before=[("FT.SUGADD k s 1 PAYLOAD", Long(request_bytes=1_000_000))]),
+], setup=(("FT.CREATE i PREFIX 1 h SCHEMA t TEXT v VECTOR FLAT 6 TYPE INT8 DIM 1 "
+           "DISTANCE_METRIC L2",),))
+
 # What is not data: scripts, channels, users, and what a node keeps about its clients
 
 GREEDY = [
@@ -640,7 +662,7 @@ GROUPS = {
     "Strings": [PAGES, STRINGS],
     "Lists": LISTS,
     "Sets": SETS,
-    "Hashes": [*HASHES, LONG_VALUES, EXPIRING_FIELDS, *INDEXED],
+    "Hashes": [*HASHES, LONG_VALUES, EXPIRING_FIELDS, *INDEXED, WORD_LISTS],
     "SortedSets": SORTED_SETS,
     "Streams": [*STREAMS, *PENDING, *CONSUMERS, STREAM_GROUPS, PRODUCERS],
     "JsonAndBloom": [DOCUMENTS, FILTERS],
@@ -658,7 +680,7 @@ WITHOUT_FORM = {
     "They read a few bytes of one key, and their replies are short.": names(
         "type ttl pttl expiretime pexpiretime strlen getbit llen scard sismember hlen hexists "
         "hstrlen zcard zcount zlexcount zrank zrevrank zscore geodist xlen bf.card bf.debug "
-        "bf.exists bf.info", object="encoding freq idletime refcount version"),
+        "bf.exists bf.info ft.suglen", object="encoding freq idletime refcount version"),
     "It overwrites a few numbers of a stream.": names("xsetid"),
     "Their replies are fixed texts.": names("", acl="cat") + [
         f"{command}|help" for command in (
