@@ -1,5 +1,5 @@
-// The tries of Redis's search module as it saves them: suggestions, and dictionaries for spelling.
-// All are parts of a module's value (rdb_module.h), and each string has one extra last byte:
+// A trie of suggestions, as Redis's search module saves it in a module's value (rdb_module.h).
+// Each string has one extra last byte:
 //
 //   trie  = number of entries, entries in any order
 //   entry = text, weight, perhaps a payload, perhaps a number of documents

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/search/errors.h"
 #include "storage/search/numbers.h"
 
 namespace kvorum::search {
@@ -55,6 +56,13 @@ Arguments ArgumentReader::take_list(std::string_view option) {
   }
   next_ += count;
   return arguments_.subspan(next_ - count, count);
+}
+
+Language ArgumentReader::take_language(std::string_view if_unknown) {
+  const std::string_view name = take("LANGUAGE");
+  if (const std::optional<Language> language = find_language(name)) return *language;
+  fail(base::equal_ignoring_case(name, "chinese") ? not_supported("Chinese") : if_unknown);
+  return {};
 }
 
 void ArgumentReader::fail(std::string_view error) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "storage/search/stemmer.h"
 
 namespace kvorum::search {
 
@@ -33,6 +34,8 @@ class ArgumentReader {
   uint64_t take_count(std::string_view option);
   double take_real(std::string_view option);
   Arguments take_list(std::string_view option);  // a count, and so many arguments
+  // The value of LANGUAGE. Redis words the error differently for an index and for a query.
+  Language take_language(std::string_view if_unknown);
 
   void fail(std::string_view error);
   [[nodiscard]] const absl::Status& status() const { return status_; }

@@ -47,7 +47,6 @@ class DefinitionParser {
   void read_option();
   // Reads an option that is new in format version 17. False if the next argument is not one.
   bool read_version_17_option();
-  void read_language();
   void read_field();
   void read_type(Field& field);
   [[nodiscard]] bool is_at_field() const;
@@ -79,7 +78,7 @@ void DefinitionParser::read_option() {
     const Arguments words = in_.take_list("STOPWORDS");
     result_.stop_words = StopWords(result_.own_stop_words.emplace(words.begin(), words.end()));
   } else if (in_.accept("LANGUAGE")) {
-    read_language();
+    result_.language = in_.take_language("Invalid language");
   } else if (in_.accept("SCORE")) {
     result_.score = parse_real(in_.take("SCORE")).value_or(-1);
     if (result_.score < 0 || result_.score > 1) in_.fail("Invalid score");
@@ -116,16 +115,6 @@ bool DefinitionParser::read_version_17_option() {
   }
   result_.feature_of_version_17 = option.empty() ? "SKIPINITIALSCAN" : option;
   return true;
-}
-
-void DefinitionParser::read_language() {
-  const std::string_view name = in_.take("LANGUAGE");
-  if (const std::optional<Language> language = find_language(name)) {
-    result_.language = *language;
-  } else {
-    in_.fail(base::equal_ignoring_case(name, "chinese") ? not_supported("Chinese")
-                                                        : "Invalid language");
-  }
 }
 
 void DefinitionParser::read_field() {
@@ -220,7 +209,10 @@ bool DefinitionParser::read_option_of_type(Field& field) {
 }
 
 bool DefinitionParser::read_fold(Field& field) {
-  if (field.type != FieldType::kText || is_at_field() || !in_.accept("FOLD")) return false;
+  if (field.type != FieldType::kText || !base::equal_ignoring_case(in_.peek(0), "FOLD") ||
+      is_at_field())
+    return false;
+  in_.accept("FOLD");
   field.cutting = Cutting::kFolded;
   result_.feature_of_version_17 = "FOLD";
   return true;
@@ -353,11 +345,11 @@ bool only_adds_fields(std::string_view index, std::string_view before, std::stri
   }
   // A name in the filter means another value once a field of the index has it.
   const Definition altered = *decode_definition(index, after);
-  const auto added =
-      altered.fields | std::views::drop(decode_definition(index, before)->fields.size());
-  return !altered.filter.has_value() || std::ranges::none_of(added, [&](const Field& field) {
-    return without_escapes(*altered.filter).contains(base::concat("@", field.name));
-  });
+  if (!altered.filter.has_value()) return true;
+  const std::string filter = without_escapes(*altered.filter);
+  return std::ranges::none_of(
+      altered.fields | std::views::drop(decode_definition(index, before)->fields.size()),
+      [&](const Field& field) { return filter.contains(base::concat("@", field.name)); });
 }
 
 std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp) {

@@ -117,10 +117,7 @@ std::string accented_form(std::string_view word, std::string_view source) {
   return lower;
 }
 
-bool is_accented_form(std::string_view term) {
-  const auto is_ascii = [](char c) { return absl::ascii_isascii(static_cast<unsigned char>(c)); };
-  return !std::ranges::all_of(term, is_ascii) && fold_words(term) != term;
-}
+bool is_accented_form(std::string_view term) { return !is_ascii(term) && fold_words(term) != term; }
 
 std::string fold_words(std::string_view text) {
   std::string words;

@@ -1,4 +1,4 @@
-// What a query takes from the server. It can name its own values for most.
+// The server's settings for queries. A query's own options override most of them.
 #pragma once
 
 #include <cstddef>

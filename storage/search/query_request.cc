@@ -78,7 +78,7 @@ bool QueryRequestReader::read_option() {
       if (const Field* field = field_of(name, FieldType::kText)) options_.text_fields |= field->bit;
     }
   } else if (in_.accept("LANGUAGE")) {
-    read_language();
+    result_.language = in_.take_language("No such language");
   } else if (in_.accept("SCORER")) {
     read_scorer();
   } else if (in_.accept("TIMEOUT")) {
@@ -115,16 +115,6 @@ void QueryRequestReader::read_dialect() {
   options_.dialect = base::parse_integer<int>(in_.take("DIALECT")).value_or(0);
   if (options_.dialect < 1 || options_.dialect > 4)
     in_.fail("DIALECT requires a non negative integer >=1 and <= 4");
-}
-
-void QueryRequestReader::read_language() {
-  const std::string_view name = in_.take("LANGUAGE");
-  if (const std::optional<Language> language = find_language(name)) {
-    result_.language = *language;
-  } else {
-    in_.fail(base::equal_ignoring_case(name, "chinese") ? not_supported("Chinese")
-                                                        : "No such language");
-  }
 }
 
 void QueryRequestReader::read_scorer() {

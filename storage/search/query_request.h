@@ -74,7 +74,6 @@ class QueryRequestReader {
 
  private:
   void read_dialect();
-  void read_language();
   void read_scorer();
   void read_parameters();
   void add_distances(const Query& query);

@@ -39,8 +39,8 @@ struct Selection {
 class Search final : public MatchStream, IndexReader {
  public:
   // The request, the budget and the profile outlive it. If the index goes first, the budget gets an
-  // error. Patterns that `expansions` lacks are expanded at once. REQUIRES: the index is ready, and
-  // up to date with the keyspace.
+  // error. Patterns that `expansions` lacks are expanded at once.
+  // REQUIRES: the index is ready, and up to date with the keyspace.
   Search(const QueryRequest& request, const Selection& selection, Index& index,
          const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions = nullptr,
          Profile* profile = nullptr);

@@ -36,6 +36,10 @@ void replace_letters(std::string& text, auto append) {
 
 }  // namespace
 
+bool is_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+}
+
 void make_lower(std::string& text) {
   replace_letters(text, [](utf8proc_int32_t letter, std::string& out) {
     append_letter(utf8proc_tolower(letter), out);

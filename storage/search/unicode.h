@@ -8,6 +8,7 @@
 
 namespace kvorum::search {
 
+[[nodiscard]] bool is_ascii(std::string_view text);
 void make_lower(std::string& text);
 [[nodiscard]] std::string to_lower(std::string_view text);
 // For sorting. Unlike the lower case, it makes "ss" of "ß".

@@ -290,9 +290,7 @@ Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fie
   }
   if (!all.empty()) return *join(Query::Kind::kAnd, std::move(all), in.options.nearness);
   // Someone who looks for an emoji expects no results, unlike someone who has typed a bracket.
-  const bool is_ascii = std::ranges::all_of(
-      text, [](char c) { return absl::ascii_isascii(static_cast<unsigned char>(c)); });
-  if (!is_ascii && fold_words(text).empty()) return {};
+  if (!is_ascii(text) && fold_words(text).empty()) return {};
   return {.kind = Query::Kind::kEverything, .weight = 0};
 }
 

@@ -88,19 +88,18 @@ bool give_index_score_field(CommandContext& context, const search::NamedIndex& n
 }
 
 // REQUIRES: the key has one of the prefixes.
-bool is_covered(CommandContext& context, const search::Definition& definition,
+bool is_covered(CommandContext& context, const search::CoveredKeys& covered,
                 const storage::Entry* entry) {
-  return entry != nullptr &&
-         search::CoveredKeys(definition).has({*entry, context.keys.keyspace().hash_seed()});
+  return entry != nullptr && covered.has({*entry, context.keys.keyspace().hash_seed()});
 }
 
 // False: the reply has no more room.
 bool reply_indexed_hash(CommandContext& context, const search::Definition& definition,
-                        std::string_view key, LongReply& room) {
+                        const search::CoveredKeys& covered, std::string_view key, LongReply& room) {
   if (!room.make_room()) return false;
   const storage::Entry* const entry =
       definition.has_prefix_of(key) ? context.keys.lookup_whole(key, Lookup::kRead) : nullptr;
-  if (!is_covered(context, definition, entry)) {
+  if (!is_covered(context, covered, entry)) {
     context.reply.null();
     return true;
   }
@@ -166,7 +165,8 @@ void ft_del_command(CommandContext& context) {
   const search::Definition& definition = *named->definition;
   const std::string_view key = context.arguments[2];
   const storage::Entry* const entry = context.keys.lookup_whole(key, Lookup::kWrite);
-  const bool exists = definition.has_prefix_of(key) && is_covered(context, definition, entry);
+  const bool exists =
+      definition.has_prefix_of(key) && is_covered(context, search::CoveredKeys(definition), entry);
   if (exists) delete_key(context, key);
   context.reply.integer(exists ? 1 : 0);
 }
@@ -177,9 +177,10 @@ void ft_get_command(CommandContext& context) {
   if (named == nullptr) return;
   const resp::Arguments keys = context.arguments.subspan(2);
   if (context.command.name == "ft.mget") context.reply.array(keys.size());
+  const search::CoveredKeys covered(*named->definition);
   LongReply room(context);
   for (const std::string_view key : keys) {
-    if (!reply_indexed_hash(context, *named->definition, key, room)) return;
+    if (!reply_indexed_hash(context, *named->definition, covered, key, room)) return;
   }
 }
 

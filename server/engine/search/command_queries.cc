@@ -19,7 +19,7 @@ absl::StatusOr<QueryCall> profiled_call_of(resp::Arguments arguments) {
   if (in.left() == 0) in.fail("Bad arguments for QUERY: Expected an argument, but none provided");
   if (!in.status().ok()) return in.status();
   const QueryCall::Kind kind = name == "SEARCH" ? kSearch : name == "HYBRID" ? kHybrid : kAggregate;
-  return QueryCall{kind, arguments.last(in.left()), /*is_profiled=*/true};
+  return QueryCall{kind, arguments.last(in.left())};
 }
 
 }  // namespace

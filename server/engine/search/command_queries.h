@@ -19,7 +19,6 @@ struct QueryCall {
 
   Kind kind = Kind::kOther;
   resp::Arguments arguments;  // at least one, unless it is kOther
-  bool is_profiled = false;
 };
 // Only FT.PROFILE can have an error.
 [[nodiscard]] absl::StatusOr<QueryCall> query_call_of(const Command& command,

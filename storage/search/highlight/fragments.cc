@@ -41,8 +41,7 @@ Fragment first_fragment(std::span<const Hit> hits, absl::flat_hash_set<uint32_t>
 
 // Chinese, for example, has neither blanks nor punctuation from ASCII.
 bool is_cut_between_letters(std::string_view context) {
-  return std::ranges::none_of(context, is_place_to_cut) &&
-         !std::ranges::all_of(context, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+  return std::ranges::none_of(context, is_place_to_cut) && !is_ascii(context);
 }
 
 // The bytes from `first` to `last` are within reach. The words at both of them are left out, as

@@ -17,8 +17,8 @@ struct Treatment {
   [[nodiscard]] bool changes_text() const { return has_clause() || escapes_html; }
 
   const Field* field = nullptr;  // null: it is not in the schema
-  const Field* other_cutting =
-      nullptr;                  // a text field of the same value that cuts it the other way
+  // A second text field of the same value, with FOLD if `field` has none, or the reverse.
+  const Field* other_cutting = nullptr;
   bool is_field_named = false;  // by FIELDS
   const Tags* tags = nullptr;
   const Summary* summary = nullptr;

@@ -26,9 +26,9 @@ uint64_t take_hybrid_size(ArgumentReader& in, std::string_view option) {
 }
 
 double take_finite_real(ArgumentReader& in, std::string_view option) {
-  const double weight = in.take_real(option);
-  if (!std::isfinite(weight)) in.fail(base::concat("Invalid ", option, " value: it is not finite"));
-  return weight;
+  const double number = in.take_real(option);
+  if (!std::isfinite(number)) in.fail(base::concat("Invalid ", option, " value: it is not finite"));
+  return number;
 }
 
 class HybridParser {

@@ -54,17 +54,4 @@ bool is_suggestion_change(std::string_view change) {
   return kind == SuggestionChange::kTake && Suggestion{.text = change}.is_valid();
 }
 
-RowsHash hash_suggestion_rows(uint64_t seed, std::string_view rows) {
-  RowsHash result;
-  base::LongLoop loop;
-  Row row;
-  for (const char* at = rows.begin(); at < rows.end(); ++result.rows) {
-    const char* const end = load_row(at, RowTail::kValue, row);
-    result.hash += hash_key({at, end}, seed);
-    loop.step_over(row.value.size());
-    at = end;
-  }
-  return result;
-}
-
 }  // namespace kvorum::storage

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "storage/values/digest.h"
 #include "storage/values/row.h"
 
 namespace kvorum::storage {
@@ -41,6 +40,5 @@ void append_suggestion_row(const Suggestion& suggestion, std::string& rows);
 // As in TypeMethods and CompoundMethods.
 [[nodiscard]] bool are_suggestion_rows(std::string_view rows);
 [[nodiscard]] bool is_suggestion_change(std::string_view change);
-[[nodiscard]] RowsHash hash_suggestion_rows(uint64_t seed, std::string_view rows);
 
 }  // namespace kvorum::storage

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/values/allocation_size.h"
+#include "storage/values/digest.h"
 #include "storage/values/relocation.h"
 
 namespace kvorum::storage {

@@ -54,7 +54,7 @@ class Suggestions final : public CompoundValue {
   std::shared_ptr<DroppedTrees> dropped_;  // null: the trees are freed at once
   Tree rows_;
   SuggestionIndex index_;
-  uint64_t hash_ = 0;       // as hash_suggestion_rows() of all rows
+  uint64_t hash_ = 0;       // as hash_rows() of all rows
   uint64_t row_bytes_ = 0;  // of all rows
 };
 

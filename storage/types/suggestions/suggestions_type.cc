@@ -7,6 +7,7 @@
 #include "storage/types/suggestions/rdb_suggestions.h"
 #include "storage/types/suggestions/suggestions.h"
 #include "storage/types/type_rows.h"
+#include "storage/values/digest.h"
 #include "storage/values/row_runs.h"
 
 namespace kvorum::storage {
@@ -89,6 +90,10 @@ uint64_t bytes_of_suggestion_index(const Effect& effect) {
   for (Suggestion each; take_suggestion_row(rows, each); loop.step())
     bytes += kBytesOfTwoRows + 4 * each.text.size();
   return bytes;
+}
+
+RowsHash hash_suggestion_rows(uint64_t seed, std::string_view rows) {
+  return hash_rows(ValueType::kSuggestions, seed, rows);
 }
 
 constexpr CompoundMethods kSuggestionsCompound = {

@@ -41,6 +41,14 @@ class Indexes(recover_test.ToolTest):
                          {"created": 2, "created_indexes": 2, "created_aliases": 1})
         self.check_alias_finds_by_added_field()
 
+    def test_an_index_returns_with_its_synonyms(self) -> None:
+        self.server.ask("FT.SYNUPDATE", "books", "kinds", "novel")
+        with_synonyms = self.present_of(self.server)
+        self.server.ask("FLUSHALL")
+        self.recover(with_synonyms, self.server)
+        self.assertEqual(self.server.ask("FT.SYNDUMP", "books"), [b"novel", [b"kinds"]])
+        self.assertEqual(self.server.ask("FT.SYNDUMP", "empty"), [])
+
     def test_an_alias_that_has_moved_stays_where_it_is(self) -> None:
         self.server.ask_all(["FT.ALIASUPDATE", "shelf", "empty"], ["FT.DROPINDEX", "books"])
         self.assertEqual(self.recover(self.before, self.server),

@@ -93,6 +93,22 @@ def groups_in(reply):
     return {word: sorted(groups) for word, groups in pairs(items_in(reply)).items()}
 
 
+def edits_between(word, other):
+    row = range(len(other) + 1)
+    for count, letter in enumerate(word, 1):
+        above, row = row, [count]
+        for at, each in enumerate(other):
+            row.append(min(above[at] + (letter != each), above[at + 1] + 1, row[at] + 1))
+    return row[-1]
+
+
+def within_distance(corrections, command):
+    distance = int(command[command.index("DISTANCE") + 1])
+    return {word: {text: score for text, score in scores.items()
+                   if edits_between(word, text) <= distance}
+            for word, scores in corrections.items()}
+
+
 def corrections_in(reply):
     return {word: {text: round(float(score), 5) for score, text in corrections}
             for _, word, corrections in items_in(reply)}

@@ -18,7 +18,8 @@ from integration.search.drawn_scores import (SCORERS, draw_scored_data, draw_sco
                                              scores_in)
 from integration.search.drawn_texts import (corrections_in, draw_dictionaries, draw_highlight,
                                             draw_spell_check, draw_summary, draw_synonym_search,
-                                            draw_synonyms, draw_texts, groups_in, rows_in)
+                                            draw_synonyms, draw_texts, groups_in, rows_in,
+                                            within_distance)
 from integration.search.server_pair import Case, ServerPair
 
 MODULE = os.environ.get("KVORUM_SEARCH_MODULE")
@@ -104,7 +105,10 @@ class SameAnswers(MigrationTest):
             self.pair.run_all([*draw_texts(rng, fields=["t"], options=["NOSTEM"]),
                                *draw_dictionaries(rng, names)])
             for _ in range(10):
-                self.assert_same(seed, draw_spell_check(rng, *names), corrections_in)
+                command = draw_spell_check(rng, *names)
+                redis, kvorum = map(corrections_in, self.pair.replies(command))
+                # Redis also lists some words that are further away; kvorum must not.
+                self.assertEqual(within_distance(redis, command), kvorum, (seed, command))
 
     def test_tags_of_a_field(self):
         self.compare(draw_tag_values, 3)

@@ -118,6 +118,9 @@ TEST_F(CursorPlacesTest, NoDefinitionIsStoredThatTheLastReleaseCannotParse) {
                           {"FT.DICTADD", "d", "a"}}) {
     EXPECT_THAT(say(*leads, words), HasSubstr("needs format version 17")) << words[2];
   }
+  EXPECT_THAT(say(*leads, {"FT.SUGADD", "s", "a", "1"}),
+              HasSubstr("suggestions need format version 17"));
+  EXPECT_EQ(say(*leads, {"EXISTS", "s"}), ":0\r\n");
   EXPECT_EQ(say(*leads, {"FT.ALTER", "j", "SCHEMA", "ADD", "fold", "TAG"}), "+OK\r\n");
 }
 

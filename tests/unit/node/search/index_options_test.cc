@@ -23,6 +23,7 @@ TEST_F(SearchIndexOptions, AFilterThatIsFalseOrFailsLeavesTheKeyOut) {
     HSET a1 age 5 -> :0
     HSET a2 age 100 -> :0
     FT.GET i a1 -> nil
+    FT.MGET i a1 a2 -> *2 nil *4 age 100 n x
     FT.DEL i a1 -> :0)");
   EXPECT_EQ(find("x"), "a2");
   EXPECT_EQ(info("num_docs"), "1");
