@@ -133,8 +133,9 @@ class ToolsInTheBackground(unittest.TestCase):
         os.killpg(self.first.pid, signal.SIGINT)
         self.assertEqual(self.first.wait(60), 0)
 
-    def expect_clean_stop(self, number):
-        os.killpg(self.first.pid, number)
+    def expect_clean_stop(self, *numbers):
+        for number in numbers:
+            os.killpg(self.first.pid, number)
         self.assertEqual(self.first.wait(60), 0)
         self.assertEqual(self.events()[-1], "tools stopped by SIGTERM")
         self.assertEqual(self.output().partition(BUILDING)[2],
@@ -145,6 +146,9 @@ class ToolsInTheBackground(unittest.TestCase):
 
     def test_closing_the_terminal_stops_the_build(self):
         self.expect_clean_stop(signal.SIGHUP)
+
+    def test_further_signals_do_not_cut_the_stop_short(self):
+        self.expect_clean_stop(*[signal.SIGHUP, signal.SIGTERM] * 50)
 
     def test_the_build_ends_when_the_script_is_killed(self):
         self.first.kill()
