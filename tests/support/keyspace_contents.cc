@@ -26,11 +26,11 @@ std::string suggestions_after_change(std::string_view rows, std::string_view cha
   change.remove_prefix(1);
   std::map<std::string_view, Suggestion> all;
   for (Suggestion each; take_suggestion_row(rows, each);) all[each.text] = each;
-  if (takes && all.size() > 1) all.erase(change);
+  if (takes) all.erase(change);
   for (Suggestion each; !takes && take_suggestion_row(change, each);) all[each.text] = each;
   std::string changed;
   for (const auto& [text, each] : all) append_suggestion_row(each, changed);
-  return changed;
+  return changed.empty() ? std::string(kNoSuggestions) : changed;
 }
 
 // Empty stands for no value. A change creates no document, filter or dictionary of suggestions.

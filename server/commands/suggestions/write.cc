@@ -91,14 +91,19 @@ void ft_sugadd_command(CommandContext& context) {
   }
   const bool is_new_key = suggestions == nullptr;
   const auto size = static_cast<int64_t>(is_new_key ? 0 : suggestions->size());
-  if (is_suggestion_too_long(context)) {
-    // Redis ignores such a string and passes the command on, so a replay must not fail.
-    if (context.node.clock().replays()) return context.reply.integer(size);
+  // Redis ignores a string that is too long and passes the command on, so a replay must not fail.
+  const bool is_too_long = is_suggestion_too_long(context);
+  if (is_too_long && !context.node.clock().replays())
     return context.reply.error("ERR a suggestion may have at most 255 letters and 512 bytes");
-  }
-  storage::Suggestion added{suggestion_text(context), static_cast<float>(score), options.payload};
-  if (added.text.empty() || added.weight == 0) return context.reply.integer(size);
   if (is_new_key && !check_type_is_usable(context, storage::ValueType::kSuggestions)) return;
+  storage::Suggestion added{suggestion_text(context), static_cast<float>(score), options.payload};
+  if (is_too_long || added.text.empty() || added.weight == 0) {
+    if (is_new_key) {
+      apply_to_suggestions(context, storage::EffectKind::kSet, storage::SuggestionEvent::kAdd,
+                           storage::kNoSuggestions);
+    }
+    return context.reply.integer(size);
+  }
   const std::optional<storage::Suggestion> old =
       is_new_key ? std::nullopt : find_meant_suggestion(context, *suggestions);
   if (old.has_value()) added.text = old->text;
@@ -127,18 +132,17 @@ void ft_sugdel_command(CommandContext& context) {
     return context.reply.integer(0);
   const auto& suggestions = entry->as<storage::Suggestions>();
   const std::optional<storage::Suggestion> old = find_meant_suggestion(context, suggestions);
-  if (!old.has_value()) return context.reply.integer(0);
-  if (suggestions.size() == 1) {
+  if (suggestions.size() == size_t{old.has_value()}) {  // none is left
     context.keys.change({.kind = storage::EffectKind::kDelete,
                          .database = context.session.database,
                          .key = context.arguments[1]});
-  } else {
+  } else if (old.has_value()) {
     std::string change(1, static_cast<char>(storage::SuggestionChange::kTake));
     change += old->text;
     apply_to_suggestions(context, storage::EffectKind::kChange, storage::SuggestionEvent::kDelete,
                          change);
   }
-  context.reply.integer(1);
+  context.reply.integer(old.has_value());
 }
 
 }  // namespace kvorum::server

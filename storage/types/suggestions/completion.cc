@@ -118,7 +118,7 @@ class CompletionSearch {
       search_variant(base::concat(head, tail), letters_ - 1);
       if (tail.empty()) return;  // that variant covers every edit of the last letter
       visit_longer_heads(head, [&](const std::string& longer) {
-        if (folded_.starts_with(longer)) return;
+        if (longer == std::string_view(head.data(), tail.data())) return;
         search_variant(base::concat(longer, tail), letters_);
         search_variant(base::concat(longer, rest), letters_ + 1);
       });

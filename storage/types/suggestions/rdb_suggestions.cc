@@ -31,6 +31,7 @@ std::string sorted_suggestion_rows(std::string_view rows) {
     if (i + 1 == all.size() || all[i + 1].text != all[i].text)
       append_suggestion_row(all[i], sorted);
   }
+  if (sorted.empty()) sorted = kNoSuggestions;
   return sorted;
 }
 

@@ -37,6 +37,10 @@ bool take_suggestion_row(std::string_view& rows, Suggestion& suggestion) {
   return true;
 }
 
+bool is_suggestions_value(std::string_view bytes) {
+  return bytes == kNoSuggestions || are_suggestion_rows(bytes);
+}
+
 bool are_suggestion_rows(std::string_view rows) {
   std::string_view previous;
   base::LongLoop loop;

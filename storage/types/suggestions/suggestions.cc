@@ -13,7 +13,7 @@ LargeValue::Reference Suggestions::create(uint64_t seed, std::string_view rows,
                                           const std::shared_ptr<DroppedTrees>& dropped) {
   if (rows.empty()) return nullptr;
   auto* suggestions = new Suggestions(seed, dropped);
-  suggestions->add_rows(rows);
+  if (rows != kNoSuggestions) suggestions->add_rows(rows);
   return Reference(suggestions);
 }
 
@@ -81,7 +81,7 @@ void Suggestions::put_rows(std::string_view rows, std::string* undo) {
 
 void Suggestions::take(std::string_view text, std::string* undo) {
   const Elements::Place place = rows_.lower_bound(text);
-  if (place.at_end() || place.row().name != text || size() == 1) return;
+  if (place.at_end() || place.row().name != text) return;
   forget(place, undo);
   rows_.erase(place);
 }

@@ -1,4 +1,4 @@
-// A dictionary of suggestions in memory. It is never empty. Thread: as LargeValue.
+// A dictionary of suggestions in memory. Thread: as LargeValue.
 #pragma once
 
 #include <cstdint>
@@ -29,9 +29,11 @@ class Suggestions final : public CompoundValue {
   [[nodiscard]] uint64_t hash() const override { return hash_; }
   [[nodiscard]] uint64_t size() const override { return rows_.size(); }
   [[nodiscard]] size_t memory_bytes() const override;
-  [[nodiscard]] uint64_t encoded_bytes() const override { return row_bytes_; }
+  [[nodiscard]] uint64_t encoded_bytes() const override {
+    return size() == 0 ? kNoSuggestions.size() : row_bytes_;
+  }
   void visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const override {
-    rows_.visit_leaves(visit);
+    size() == 0 ? visit(kNoSuggestions) : rows_.visit_leaves(visit);
   }
   [[nodiscard]] Reference relocate(Relocation& relocation) override;
   uint64_t relocate_parts(uint64_t cursor, Relocation& relocation) override;

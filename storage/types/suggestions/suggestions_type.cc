@@ -22,6 +22,7 @@ void append_put_suggestions(std::string_view rows, std::string& change) {
 
 base::Steps cut_suggestions(const LargeValue& value, PieceSink& out) {
   const Elements& rows = static_cast<const Suggestions&>(value).rows();
+  if (rows.size() == 0) out.add(kNoSuggestions, kSuggestionAdded);
   base::LongLoop loop;
   for (uint64_t rank = 0; rank < rows.size();) {
     std::string piece;
@@ -53,6 +54,7 @@ void add_suggestion_command(std::string_view key, const Suggestion& suggestion,
 base::Steps add_all_suggestions(std::string_view key, ByteRange value, CommandBuilder& out) {
   RowRuns runs(ValueType::kSuggestions, value);
   for (std::string_view rows; !(rows = runs.next()).empty();) {
+    if (rows == kNoSuggestions) out.send({"FT.SUGADD", key, "", "0"});  // only creates the key
     for (Suggestion each; take_suggestion_row(rows, each); co_await std::suspend_always())
       add_suggestion_command(key, each, out);
   }
@@ -74,6 +76,7 @@ std::string describe_suggestions(const Effect& effect) {
   constexpr size_t kLongLineBytes = 1000;
   std::string_view rest = effect.value.substr(effect.kind == EffectKind::kSet ? 0 : 1);
   if (takes_suggestion(effect)) return "remove " + quoted_bytes(rest);
+  if (effect.value == kNoSuggestions) return "no suggestions";
   std::string text = "suggest";
   for (Suggestion each; text.size() < kLongLineBytes && take_suggestion_row(rest, each);)
     text += " " + quoted_bytes(each.text);
@@ -93,7 +96,7 @@ uint64_t bytes_of_suggestion_index(const Effect& effect) {
 }
 
 RowsHash hash_suggestion_rows(uint64_t seed, std::string_view rows) {
-  return hash_rows(ValueType::kSuggestions, seed, rows);
+  return rows == kNoSuggestions ? RowsHash() : hash_rows(ValueType::kSuggestions, seed, rows);
 }
 
 constexpr CompoundMethods kSuggestionsCompound = {
@@ -106,7 +109,7 @@ constexpr CompoundMethods kSuggestionsCompound = {
 };
 
 constexpr TypeMethods kSuggestionsMethods = {
-    .is_value = are_suggestion_rows,
+    .is_value = is_suggestions_value,
     .is_change = is_suggestion_change,
     .replacements_of = nullptr,
     .compound = &kSuggestionsCompound,

@@ -41,7 +41,9 @@ class StoredTypes : public ScriptedFixture,
                         {"BF.LOADCHUNK", filter, std::to_string(3 + random_.below(40)), "\1\2"},
                         {"FT.SUGADD", words, member, number, "PAYLOAD", text},
                         {"FT.SUGADD", words, "Word" + number, "0.1", "INCR"},
+                        {"FT.SUGADD", words, member, "0"},
                         {"FT.SUGDEL", words, member},
+                        {"DEL", random_.below(10) == 0 ? words : "absent"},
                         {"COPY", words, "s0", "REPLACE"},
                         {"COPY", document, "d0", "REPLACE"},
                         {"COPY", filter, "f0", "REPLACE"},
@@ -52,6 +54,7 @@ class StoredTypes : public ScriptedFixture,
   void SetUp() override {
     check("BF.INSERT long CAPACITY 4000000 ITEMS a b c -> *3 :1 :1 :1");
     check("FT.SUGADD zero a 2 PAYLOAD p -> :1\nFT.SUGADD zero a -2 INCR -> :1");
+    check("FT.SUGADD empty a 0 -> :0");
     for (int i = 0; i < 400; ++i) run(random_command());
   }
 

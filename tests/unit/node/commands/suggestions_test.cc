@@ -34,8 +34,6 @@ TEST_F(SuggestionCommands, ScoresAreThoseOfRedis) {
 
 TEST_F(SuggestionCommands, APayloadStaysAndTheKeyGoesWithTheLastSuggestion) {
   check(R"(
-    FT.SUGADD k ignored 0 -> :0
-    EXISTS k -> :0
     FT.SUGADD k Éa 1 PAYLOAD p -> :1
     FT.SUGADD k Éa 2 INCR -> :1
     FT.SUGGET k é WITHSCORES WITHPAYLOADS -> *3 Éa 3 p
@@ -46,6 +44,27 @@ TEST_F(SuggestionCommands, APayloadStaysAndTheKeyGoesWithTheLastSuggestion) {
     EXISTS k -> :0
     FT.SUGLEN k -> :0
     FT.SUGGET k a -> *0)");
+}
+
+TEST_F(SuggestionCommands, AnIgnoredFirstStringLeavesAnEmptyDictionary) {
+  check(R"(
+    FT.SUGADD k ignored 0 -> :0
+    TYPE k -> +trietype0
+    FT.SUGLEN k -> :0
+    FT.SUGGET k i FUZZY -> *0
+    EXPIRE k 100 -> :1
+    RENAME k m -> +OK
+    COPY m n -> :1
+    FT.SUGADD m a 1 -> :1
+    TTL m -> :100
+    FT.SUGDEL m absent -> :0
+    FT.SUGLEN m -> :1
+    FT.SUGDEL n absent -> :0
+    EXISTS n -> :0)");
+  node->clock().set_replays(true);
+  EXPECT_EQ(ask("FT.SUGADD long " + std::string(256, 'a') + " 1"), ":0");
+  node->clock().set_replays(false);
+  EXPECT_EQ(ask("EXISTS long"), ":1");
 }
 
 TEST_F(SuggestionCommands, BadArgumentsAreRefused) {
@@ -93,6 +112,8 @@ TEST_F(SuggestionCommands, ALoneLeadByteHidesNoFuzzyMatch) {
   run({"FT.SUGADD", "u", "aébc", "1"});
   run({"FT.SUGADD", "u", "a\xc3", "1"});
   EXPECT_EQ(ask("FT.SUGGET u axbc FUZZY"), "*1 aébc");
+  run({"FT.SUGADD", "v", "\xc3xy", "1"});
+  EXPECT_EQ(ask("FT.SUGGET v éxy FUZZY"), "*1 \xc3xy");
 }
 
 using SuggestionWeights = std::map<std::string, float>;
