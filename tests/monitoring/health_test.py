@@ -1,14 +1,12 @@
 """/live and /ready through the life of a node."""
 
-import ctypes
-import os
 import shutil
 import unittest
 
 from nodes import Node, cluster, end, eventually, leader_among
+from support.debugger import stopped_threads
 
 LIVE = (200, "live\n")
-PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
 
 class Standalone(unittest.TestCase):
@@ -129,24 +127,15 @@ class Busy(unittest.TestCase):
 
 
 class Hung(unittest.TestCase):
-    def ptrace(self, request, node):
-        """As a debugger does: unlike a signal, this stops only the thread that runs the loop."""
-        libc = ctypes.CDLL(None, use_errno=True)
-        result = libc.ptrace(request, node.process.pid, None, None)
-        self.assertEqual(result, 0, os.strerror(ctypes.get_errno()))
-
     def test_a_loop_that_is_blocked_for_a_minute_is_not_live_and_a_busy_one_is(self):
         busy = Node(self).start().wait_ready()
         busy.connect().send(b"EVAL", b"while true do end", b"0")
         busy.wait_not_ready("busy for ")
         hung = Node(self).start().wait_ready()
-        self.ptrace(PTRACE_SEIZE, hung)
-        self.ptrace(PTRACE_INTERRUPT, hung)
-        os.waitpid(hung.process.pid, 0)
-        eventually(lambda: hung.get("/live")[0] == 503, "it is not live", timeout_s=120)
-        self.assertRegex(hung.get("/live")[1], r"not live: the loop has hung for 6\d s")
-        self.assertEqual(busy.get("/live")[0], 200)
-        self.ptrace(PTRACE_DETACH, hung)
+        with stopped_threads(hung.process.pid):
+            eventually(lambda: hung.get("/live")[0] == 503, "it is not live", timeout_s=120)
+            self.assertRegex(hung.get("/live")[1], r"not live: the loop has hung for 6\d s")
+            self.assertEqual(busy.get("/live")[0], 200)
         self.assertEqual(hung.wait_ready().get("/live"), LIVE)
 
 

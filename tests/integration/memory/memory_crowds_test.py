@@ -6,11 +6,13 @@ import signal
 import ssl
 import subprocess
 import unittest
+from pathlib import Path
 
 from integration.memory.crowd import Crowd, array, bulk
 from integration.memory.memory_limit_test import SANITIZED, peak_mb
 from integration.migration_fixture import ROOT, Refused, free_port, wait_for
 from integration.witness_fixture import WitnessTest
+from support.debugger import stopped_threads
 
 LIMIT_MB = 128
 CROWD = 50 if SANITIZED else 300
@@ -183,6 +185,30 @@ class AllAreServedByOtherTransports(CrowdTest):
         self.start("--io-threads", "3")
         self.check_long_message()
         self.assertGreater(int(self.leader.info("stats")["io_threaded_writes_processed"]), CROWD)
+
+    def check_with_stopped_threads(self, text, times):
+        def counted():
+            return int(self.leader.info("memory")["mem_clients_normal"])
+
+        self.start("--io-threads", "3")
+        crowd = self.subscribers(self.leader, b"channel")
+        self.leader.ask("CONFIG", "SET", "io-threads", 1)  # further clients stay with the loop
+        wait_for(lambda: counted() < CROWD * 4096, "the input buffers are freed")
+        tasks = Path(f"/proc/{self.leader.process.pid}/task").iterdir()
+        with stopped_threads(*(int(task.name) for task in tasks
+                               if (task / "comm").read_text().startswith("kvorum-io-"))):
+            for _ in range(times):
+                self.leader.ask("PUBLISH", "channel", text)
+            wait_for(lambda: counted() > times * len(text) + CROWD * 4096, "the copies count")
+        message = array(bulk(b"message"), bulk(b"channel"), bulk(text))
+        self.assertEqual(crowd.receive(message * times), CROWD)
+        self.check_peaks()
+
+    def test_a_long_message_for_threads_that_get_no_processor(self):
+        self.check_with_stopped_threads(TEXT, 1)
+
+    def test_short_messages_for_threads_that_get_no_processor(self):
+        self.check_with_stopped_threads(TEXT[:5000], 60)
 
     def test_threads_leave_long_requests_in_the_sockets(self):
         self.start("--io-threads", "3")

@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <vector>
@@ -37,6 +38,8 @@ class IoThreads {
   bool end_unused();
   size_t in_use() const { return in_use_; }
   size_t started() const { return workers_.size(); }
+  // maxmemory-clients, which counts what the threads hold. 0: no limit.
+  void set_client_limit(size_t bytes) { client_limit_ = bytes == 0 ? SIZE_MAX : bytes; }
   // The file descriptors needed for this number of threads.
   static size_t open_files(size_t threads);
   // The number of sockets that threads still have to close, beyond the reserve in open_files().
@@ -64,8 +67,10 @@ class IoThreads {
   void call_later(ThreadTransport& transport);
   void forget_due(ThreadTransport& transport);
   void count_write() { ++figures_.writes; }
-  // Of long writes that were handed to the threads, and are not known to be in the sockets.
+  // Of clients above their share: what was handed to the threads, and may not be in the sockets.
   size_t& long_output_bytes() { return long_output_bytes_; }
+  size_t client_limit() const { return client_limit_; }
+  size_t connections() const { return connections_; }
 
  private:
   absl::Status open();
@@ -79,7 +84,7 @@ class IoThreads {
   std::vector<std::unique_ptr<Worker>> workers_;
   size_t in_use_ = 0;  // the first in_use_ workers get new connections
   size_t connections_ = 0, closing_ = 0;
-  size_t long_output_bytes_ = 0;
+  size_t long_output_bytes_ = 0, client_limit_ = SIZE_MAX;
   // Members, as an event may run a script whose collect_now() must resume at the same report.
   Mail<Report> taken_;
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;

@@ -170,17 +170,20 @@ Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   size_t bytes = 0;
   for (const std::string_view piece : pieces) bytes += piece.size();
-  const bool is_crowded = bytes > kCrowdedUnsentBytes &&
-                          threads_.long_output_bytes() - long_output_bytes_ > kCrowdedBytes;
-  const size_t most = is_crowded ? kCrowdedUnsentBytes : kMaxUnsentBytes;
+  // The copies must not get clients evicted. So all clients have equal shares of a quarter of
+  // maxmemory-clients, and those who come first may take another quarter.
+  const size_t quarter = threads_.client_limit() / 4;
+  const size_t share =
+      std::clamp(quarter / (threads_.connections() + 1), kLeastShareBytes, kMostShareBytes);
+  const bool is_crowded =
+      threads_.long_output_bytes() - long_output_bytes_ > std::min(quarter, kCrowdedBytes);
+  const size_t most = is_crowded ? share : kMaxUnsentBytes;
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
-  if (handed_bytes_ - known_sent_bytes_ + bytes > most) {
-    known_sent_bytes_ = served_->sent_bytes();
-  }
+  if (handed_bytes_ - known_sent_bytes_ + bytes > share) known_sent_bytes_ = served_->sent_bytes();
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
   if (writes_later_ || unsent >= most) return {Transfer::Outcome::kNotNow, 0, ""};
   const size_t taken = hand_over(pieces, most - unsent);
-  if (taken > kCrowdedUnsentBytes) count_long_output(long_output_bytes_ + taken);
+  if (unsent + taken > share) count_long_output(unsent + taken);
   return {Transfer::Outcome::kDone, static_cast<uint32_t>(taken), ""};
 }
 
