@@ -400,8 +400,7 @@ void Connection::execute_queued() {
   session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
   // Defer only if no reply was due: a client that keeps sending must not delay one repeatedly.
   // Invalidations by other clients of this turn can wait like the new replies.
-  const bool none_older = sender_.had_sent_all_replies() ||
-                          (session_->output.size() == 0 && session_->forwarding.commands == 0);
+  const bool none_older = sender_.had_sent_all_replies();
   execute_waiting();
   if (none_older) sender_.defer();
   if (input_ended_) end_wait_for_key();  // before the next client in the queue pushes an element

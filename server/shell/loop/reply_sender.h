@@ -35,7 +35,7 @@ class ReplySender {
   Server& server_;
   const bool encrypts_;
   Session* session_ = nullptr;
-  bool awaits_tick_ = false, had_sent_all_replies_ = false;
+  bool awaits_tick_ = false, had_sent_all_replies_ = true;
   size_t deferred_bytes_ = 0, writing_bytes_ = 0;
 };
 
