@@ -5,9 +5,9 @@
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
+#include "server/commands/search/query_start.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/search/command_queries.h"
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/stats/call_report.h"
 #include "storage/search/aggregate/pipeline.h"
@@ -27,25 +27,19 @@ std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
 
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
  public:
-  AggregateJob(CommandContext& context, search::Index& index, search::AggregatePlan plan)
+  AggregateJob(CommandContext& context, search::NamedIndex& named, search::AggregatePlan plan)
       : QueryJob(context, plan.request.timeout_ms),
         searches_(context.node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
-        search_(plan_.request, search::selection_for(plan_), index, context.node.keyspace(),
+        search_(plan_.request, search::selection_for(plan_), *named.index, context.node.keyspace(),
                 budget_, take_over_patterns(context.session), profile()),
         pipeline_(plan_, search_, budget_, task_.host.random()),
-        wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {}
-
-  search::Search& search() { return search_; }
-  // It counts as open from now on, but can be read only after its first reply.
-  void open_cursor(std::string_view index) {
-    constexpr uint64_t kMostNumber = uint64_t{1} << 52;  // exact as a double, as in JavaScript
-    do {
-      cursor_ = 1 + task_.host.random() % kMostNumber;
-    } while (searches_.cursors().contains(cursor_));
-    searches_.cursors()[cursor_].index = index;
-    budget_.check_limits(0);  // many small cursors add up
+        wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {
+    if (plan_.with_cursor) open_cursor(named.name);
   }
+
+  int dialect() const { return plan_.request.dialect; }
+  void use_value(const storage::Entry& entry) { search_.use_value(entry); }
   // 0: as many as the last time.
   void want_rows(uint64_t count) {
     if (count != 0) wanted_rows_ = count;
@@ -61,6 +55,15 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
   bool proceed() override;
   void reply(CommandContext& context) override;
   void write_row();
+  // It counts as open from now on, but can be read only after its first reply.
+  void open_cursor(std::string_view index) {
+    constexpr uint64_t kMostNumber = uint64_t{1} << 52;  // exact as a double, as in JavaScript
+    do {
+      cursor_ = 1 + task_.host.random() % kMostNumber;
+    } while (searches_.cursors().contains(cursor_));
+    searches_.cursors()[cursor_].index = index;
+    budget_.check_limits(0);  // many small cursors add up
+  }
   // A job that ends while it is being read takes its cursor along: rows would be missing.
   void close_cursor_if_read() {
     if (!is_idle_) searches_.cursors().erase(std::exchange(cursor_, 0));
@@ -136,27 +139,17 @@ std::optional<uint64_t> find_cursor(CommandContext& context, std::string_view er
 
 // FT.AGGREGATE index query [option or step ...]
 void ft_aggregate_command(CommandContext& context) {
-  search::NamedIndex* const named = open_for_query(context);
-  if (named == nullptr) return;
-  auto plan = search::parse_aggregate(query_call_of(context.command, context.arguments)->arguments,
-                                      *named->definition, defaults_for(context, *named));
-  if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
-  named->used_dialects |= 1U << plan->request.dialect;
-  LongSearches& searches = context.node.index_upkeep().long_searches();
-  const bool with_cursor = plan->with_cursor;
+  auto query = parse_for_index<search::AggregatePlan>(context, search::parse_aggregate);
+  if (!query.has_value()) return;
+  const LongSearches& searches = context.node.index_upkeep().long_searches();
+  const bool with_cursor = query->plan.with_cursor;
   if (with_cursor && context.command.name == "ft.profile")
     return context.reply.error("FT.PROFILE does not support cursor");
-  if (with_cursor && searches.count_cursors(named->name) >= search::kMaxCursors) {
+  if (with_cursor && searches.count_cursors(query->named.name) >= search::kMaxCursors) {
     return context.reply.error(base::concat("INDEX_CURSOR_LIMIT of ", search::kMaxCursors,
                                             " has been reached for an index"));
   }
-  ShownValues shown;
-  if (!leave_out_expired(context, *named, &shown)) return;
-  const auto job =
-      searches.share(std::make_unique<AggregateJob>(context, *named->index, *std::move(plan)));
-  for (const storage::Entry* entry : shown) job->search().use_value(*entry);
-  if (with_cursor) job->open_cursor(named->name);
-  QueryJob::run(context, job);
+  start_query<AggregateJob>(context, *std::move(query));
 }
 
 // FT.CURSOR READ index cursor [COUNT count]

@@ -2,12 +2,10 @@
 #include <memory>
 #include <utility>
 
-#include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
+#include "server/commands/search/query_start.h"
 #include "server/engine/node.h"
-#include "server/engine/search/command_queries.h"
-#include "server/engine/search/index_upkeep.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/hybrid/fused_matches.h"
 
@@ -16,14 +14,15 @@ namespace {
 
 class HybridJob final : public QueryJob {
  public:
-  HybridJob(CommandContext& context, search::Index& index, search::HybridPlan plan)
+  HybridJob(CommandContext& context, search::NamedIndex& named, search::HybridPlan plan)
       : QueryJob(context, plan.text.timeout_ms),
         plan_(std::move(plan)),
-        matches_(plan_, index, context.node.keyspace(), budget_,
+        matches_(plan_, *named.index, context.node.keyspace(), budget_,
                  take_over_patterns(context.session), profile()),
         pipeline_(plan_.rows, matches_, budget_, task_.host.random()) {}
 
-  search::FusedMatches& matches() { return matches_; }
+  int dialect() const { return plan_.text.dialect; }
+  void use_value(const storage::Entry& entry) { matches_.use_value(entry); }
   bool release() override { return matches_.release() || pipeline_.release(); }
 
  private:
@@ -73,18 +72,8 @@ void HybridJob::reply_pairs(CommandContext& context) {
 
 // FT.HYBRID index SEARCH query [option ...] VSIM @field $vector [option or step ...]
 void ft_hybrid_command(CommandContext& context) {
-  search::NamedIndex* const named = open_for_query(context);
-  if (named == nullptr) return;
-  auto plan = search::parse_hybrid(query_call_of(context.command, context.arguments)->arguments,
-                                   *named->definition, defaults_for(context, *named));
-  if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
-  named->used_dialects |= 1U << plan->text.dialect;
-  ShownValues shown;
-  if (!leave_out_expired(context, *named, &shown)) return;
-  const auto job = context.node.index_upkeep().long_searches().share(
-      std::make_unique<HybridJob>(context, *named->index, *std::move(plan)));
-  for (const storage::Entry* entry : shown) job->matches().use_value(*entry);
-  QueryJob::run(context, job);
+  if (auto query = parse_for_index<search::HybridPlan>(context, search::parse_hybrid))
+    start_query<HybridJob>(context, *std::move(query));
 }
 
 }  // namespace kvorum::server

@@ -4,13 +4,11 @@
 #include <cmath>
 #include <utility>
 
-#include "server/commands/search/access.h"
 #include "server/commands/search/contents.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
+#include "server/commands/search/query_start.h"
 #include "server/engine/node.h"
-#include "server/engine/search/command_queries.h"
-#include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/numbers.h"
 
@@ -19,16 +17,17 @@ namespace {
 
 class SearchJob final : public QueryJob {
  public:
-  SearchJob(CommandContext& context, search::Index& index, search::Request request)
+  SearchJob(CommandContext& context, search::NamedIndex& named, search::Request request)
       : QueryJob(context, request.timeout_ms),
         keys_(context.keys),
         touches_(!context.session.settings.no_touch),
         request_(std::move(request)),
-        search_(request_, request_.selection, index, context.keys.keyspace(), budget_,
+        search_(request_, request_.selection, *named.index, context.keys.keyspace(), budget_,
                 take_over_patterns(context.session), profile()),
-        contents_(index, request_, budget_) {}
+        contents_(*named.index, request_, budget_) {}
 
-  search::Search& search() { return search_; }
+  int dialect() const { return request_.dialect; }
+  void use_value(const storage::Entry& entry) { search_.use_value(entry); }
   bool release() override { return search_.release(); }
 
  private:
@@ -95,18 +94,8 @@ void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
 
 // FT.SEARCH index query [option ...]
 void ft_search_command(CommandContext& context) {
-  search::NamedIndex* const named = open_for_query(context);
-  if (named == nullptr) return;
-  auto request = search::parse_request(query_call_of(context.command, context.arguments)->arguments,
-                                       *named->definition, defaults_for(context, *named));
-  if (!request.ok()) return context.reply.error(base::view(request.status().message()));
-  named->used_dialects |= 1U << request->dialect;
-  ShownValues shown;
-  if (!leave_out_expired(context, *named, &shown)) return;
-  const auto job = context.node.index_upkeep().long_searches().share(
-      std::make_unique<SearchJob>(context, *named->index, *std::move(request)));
-  for (const storage::Entry* entry : shown) job->search().use_value(*entry);
-  QueryJob::run(context, job);
+  if (auto query = parse_for_index<search::Request>(context, search::parse_request))
+    start_query<SearchJob>(context, *std::move(query));
 }
 
 }  // namespace kvorum::server

@@ -8,10 +8,11 @@ namespace {
 
 using namespace command_flag;
 
-constexpr uint64_t kCreatesIndex = kWrite | kDenyOom | kKeyspaceWide;
+// Metadata: definitions, aliases, synonyms and dictionaries.
+constexpr uint64_t kAddsMetadata = kWrite | kDenyOom | kKeyspaceWide;
 constexpr uint64_t kDropsIndex = kWrite | kKeyspaceWide | kReadsIndex;
 constexpr uint64_t kShowsIndex = kReadOnly | kKeyspaceWide | kMeetsAnyKey;
-constexpr uint64_t kRemovesName = kWrite | kKeyspaceWide;
+constexpr uint64_t kRemovesMetadata = kWrite | kKeyspaceWide;
 
 constexpr std::string_view kCreateSyntax =
     "index on(HASH|JSON)=ON? prefixes{count<integer> prefix*}=PREFIX? option?* field=SCHEMA*";
@@ -36,13 +37,13 @@ constexpr Command kCursorTable[] = {
 };
 
 constexpr Command kSearchTable[] = {
-    {"ft._aliasaddifnx", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+    {"ft._aliasaddifnx", 3, kAddsMetadata, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "FT.ALIASADD, unless the alias exists"},
-    {"ft._aliasdelifx", 2, kRemovesName, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
-     "FT.ALIASDEL, if the alias exists"},
-    {"ft._alterifnx", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
+    {"ft._aliasdelifx", 2, kRemovesMetadata, kNoKeys, ft_aliasdel_command, "search", "8.0.0",
+     "alias", "FT.ALIASDEL, if the alias exists"},
+    {"ft._alterifnx", -5, kAddsMetadata, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
      "FT.ALTER, unless a field exists"},
-    {"ft._createifnx", -5, kCreatesIndex, kNoKeys, ft_create_command, "search", "8.0.0",
+    {"ft._createifnx", -5, kAddsMetadata, kNoKeys, ft_create_command, "search", "8.0.0",
      kCreateSyntax, "FT.CREATE, unless the index exists"},
     {"ft._dropindexifx", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0",
      "index DD?", "FT.DROPINDEX, if the index exists", "", "search dangerous"},
@@ -55,27 +56,27 @@ constexpr Command kSearchTable[] = {
      "Write a hash for an index"},
     {"ft.aggregate", -3, kShowsIndex | kReadsIndex | kOpensCursor, kNoKeys, ft_aggregate_command,
      "search", "8.0.0", "index query step?*", "Group, compute and sort the matches of a query"},
-    {"ft.aliasadd", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+    {"ft.aliasadd", 3, kAddsMetadata, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "Give an index a further name"},
-    {"ft.aliasdel", 2, kRemovesName, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
+    {"ft.aliasdel", 2, kRemovesMetadata, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
      "Remove an alias"},
     {"ft.aliaslist", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_aliaslist_command, "search",
      "8.10.0", "index", "The aliases of an index"},
-    {"ft.aliasupdate", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+    {"ft.aliasupdate", 3, kAddsMetadata, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
      "alias index", "Add an alias, or move it to another index"},
-    {"ft.alter", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
+    {"ft.alter", -5, kAddsMetadata, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
      "Add fields to an index"},
     container("ft.config", "search", "8.0.0", "Read and change the options of search",
               kSearchConfigTable),
-    {"ft.create", -5, kCreatesIndex, kNoKeys, ft_create_command, "search", "8.0.0", kCreateSyntax,
+    {"ft.create", -5, kAddsMetadata, kNoKeys, ft_create_command, "search", "8.0.0", kCreateSyntax,
      "Create an index of hashes or documents"},
     container("ft.cursor", "search", "8.0.0", "Read the rows of FT.AGGREGATE in parts",
               kCursorTable),
     {"ft.del", -3, kWrite | kKeyspaceWide | kWholeHash, keys_at(2, 2, 1, "RM delete"),
      ft_del_command, "search", "8.0.0", "index key DD?", "Delete a key of an index"},
-    {"ft.dictadd", -3, kCreatesIndex, kNoKeys, ft_dictadd_command, "search", "8.0.0",
+    {"ft.dictadd", -3, kAddsMetadata, kNoKeys, ft_dictadd_command, "search", "8.0.0",
      "dictionary word*", "Add words to a dictionary of FT.SPELLCHECK"},
-    {"ft.dictdel", -3, kRemovesName, kNoKeys, ft_dictdel_command, "search", "8.0.0",
+    {"ft.dictdel", -3, kRemovesMetadata, kNoKeys, ft_dictdel_command, "search", "8.0.0",
      "dictionary word*", "Remove words from a dictionary"},
     {"ft.dictdump", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_dictdump_command, "search", "8.0.0",
      "dictionary", "All words of a dictionary"},
@@ -106,7 +107,7 @@ constexpr Command kSearchTable[] = {
      "Corrections for the words of a query that no key has"},
     {"ft.syndump", 2, kReadOnly | kKeyspaceWide, kNoKeys, ft_syndump_command, "search", "8.0.0",
      "index", "The synonyms of an index, with their groups"},
-    {"ft.synupdate", -4, kCreatesIndex, kNoKeys, ft_synupdate_command, "search", "8.0.0",
+    {"ft.synupdate", -4, kAddsMetadata, kNoKeys, ft_synupdate_command, "search", "8.0.0",
      "index group SKIPINITIALSCAN? word*", "Add words to a group of synonyms"},
     {"ft.tagvals", 3, kShowsIndex | kReadsIndex, kNoKeys, ft_tagvals_command, "search", "8.0.0",
      "index field", "All tags of a field", "", "search dangerous"},

@@ -1,0 +1,47 @@
+// The steps that FT.SEARCH, FT.AGGREGATE and FT.HYBRID share, from their arguments to their job.
+// Belongs to the loop.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "server/commands/search/access.h"
+#include "server/engine/node.h"
+#include "server/engine/search/command_queries.h"
+#include "server/engine/search/index_upkeep.h"
+
+namespace kvorum::server {
+
+template <class Plan>
+struct ParsedQuery {
+  search::NamedIndex& named;
+  Plan plan;
+};
+
+// Opens the command's index, and parses the rest for it. Nullopt after an error in the reply.
+template <class Plan>
+[[nodiscard]] std::optional<ParsedQuery<Plan>> parse_for_index(CommandContext& context,
+                                                               auto parse) {
+  search::NamedIndex* const named = open_for_query(context);
+  if (named == nullptr) return std::nullopt;
+  absl::StatusOr<Plan> plan = parse(query_call_of(context.command, context.arguments)->arguments,
+                                    *named->definition, defaults_for(context, *named));
+  if (plan.ok()) return ParsedQuery<Plan>{*named, *std::move(plan)};
+  context.reply.error(base::view(plan.status().message()));
+  return std::nullopt;
+}
+
+// Runs a QueryJob that has dialect() and use_value(), on the keys that have not expired.
+template <class Job, class Plan>
+void start_query(CommandContext& context, ParsedQuery<Plan> query) {
+  ShownValues shown;
+  if (!leave_out_expired(context, query.named, &shown)) return;
+  const auto job = context.node.index_upkeep().long_searches().share(
+      std::make_unique<Job>(context, query.named, std::move(query.plan)));
+  query.named.used_dialects |= 1U << job->dialect();
+  for (const storage::Entry* entry : shown) job->use_value(*entry);
+  Job::run(context, job);
+}
+
+}  // namespace kvorum::server
