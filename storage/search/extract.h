@@ -117,6 +117,9 @@ struct Occurrences {
 // Among words, each value of a text field begins with a *mark*, which has the field's weight and
 // bit.
 inline constexpr uint32_t kFirstValueMark = 0xf800'0000;
+// No value has the weight 0. The term after this mark is another *form* of the word before it, and
+// has the same position.
+inline constexpr uint32_t kFormMark = kFirstValueMark;
 inline constexpr uint64_t kMaxWeight = 1'000'000;
 [[nodiscard]] inline uint32_t value_mark(const Occurrences& once) {
   const uint64_t low = absl::Uint128Low64(once.fields), high = absl::Uint128High64(once.fields);
@@ -145,16 +148,19 @@ struct TermCell {
       visit(static_cast<uint32_t>(entry));
     }
   }
-  // Calls visit(TermNumber, const Occurrences&) for each single occurrence, without next_words.
+  // Calls visit(TermNumber, const Occurrences&, bool is_form) for each single occurrence, without
+  // next_words.
   template <class Visit>
   void for_each_term(Visit visit) const {
     Occurrences once = {1, 1};
+    bool is_form = false;
     for_each_entry([&](uint32_t entry) {
       if (entry < kFirstValueMark) {
-        visit(entry, once);
-      } else {
+        visit(entry, once, is_form);
+      } else if (entry != kFormMark) {
         once = occurrence_after(entry);
       }
+      is_form = entry == kFormMark;
     });
   }
   // False: after no `first` comes a `second` or a mark. It is much quicker than reading the
@@ -162,7 +168,7 @@ struct TermCell {
   [[nodiscard]] bool may_have_pair(TermNumber first, TermNumber second) const;
   [[nodiscard]] Occurrences occurrences_of(TermNumber term) const {
     Occurrences all;
-    for_each_term([&](TermNumber each, const Occurrences& once) {
+    for_each_term([&](TermNumber each, const Occurrences& once, bool) {
       if (each == term) all += once;
     });
     return all;

@@ -163,7 +163,6 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
                                  TermColumn& column) {
   cell_.clear();
   uint64_t length = 0;
-  base::LongLoop loop;
   for (const Field& field : definition.fields) {
     if (field.bit == 0 || std::ranges::contains(failures_, field.number, &Failure::field)) continue;
     const auto weight = static_cast<uint64_t>(std::clamp(field.weight, 1.0, double{kMaxWeight}));
@@ -171,26 +170,27 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
       storage::append_varint(value_mark({weight, field.bit}), cell_);
       if (value.empty() && field.index_empty) add_term({}, column, cell_);
       size_t words = 0;
-      std::string accented;  // as cells
+      const bool has_forms = field.cutting == Cutting::kFolded && !field.no_stem;
       for_each_word(value, field.cutting, [&](std::string_view word, std::string_view source) {
         if (definition.stop_words.has(word, source, field.cutting)) return;
         storage::append_row({.name = word}, storage::RowTail::kNothing, waiting_words_);
-        if (field.cutting == Cutting::kFolded && !field.no_stem) {
-          if (const std::string form = accented_form(word, source); !form.empty())
-            storage::append_row({.name = form}, storage::RowTail::kNothing, accented);
-        }
         if (++words % TermTable::kMaxPrefetched == 0) add_waiting_words(column);
+        if (has_forms) add_accented_form(word, source, column);
       });
       add_waiting_words(column);
-      // Each as a value of its own, so that it is next to no word.
-      for (Cells forms(accented); !forms.at_end(); loop.step()) {
-        storage::append_varint(value_mark({weight, field.bit}), cell_);
-        add_term(forms.next(), column, cell_);
-      }
       length += words * weight;
     });
   }
   return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
+}
+
+void ExtractMaker::add_accented_form(std::string_view word, std::string_view source,
+                                     TermColumn& column) {
+  const std::string form = accented_form(word, source);
+  if (form.empty()) return;
+  add_waiting_words(column);
+  storage::append_varint(kFormMark, cell_);
+  add_term(form, column, cell_);
 }
 
 void ExtractMaker::add_waiting_words(TermColumn& column) {

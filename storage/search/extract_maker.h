@@ -58,6 +58,7 @@ class ExtractMaker {
   uint32_t add_words(const Definition& definition, const IndexedValue& stored, TermColumn& column);
   // Looks up waiting_words_, and appends their numbers to cell_.
   void add_waiting_words(TermColumn& column);
+  void add_accented_form(std::string_view word, std::string_view source, TermColumn& column);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, TermColumn& column, std::string& cell);
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -112,12 +114,18 @@ void for_each_folded_word(std::string_view text, VisitWord visit) {
 std::string accented_form(std::string_view word, std::string_view source) {
   // A source that is much longer has given many words, each of which would repeat it.
   if (base::equal_ignoring_case(word, source) || source.size() > 4 * word.size()) return {};
-  std::string lower = to_lower(source);
-  if (lower == word) lower.clear();
-  return lower;
+  const std::string lower = to_lower(source);
+  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> composed(
+      utf8proc_NFC(reinterpret_cast<const utf8proc_uint8_t*>(lower.c_str())), &std::free);
+  CHECK(composed != nullptr);
+  const std::string_view form = reinterpret_cast<const char*>(composed.get());
+  return std::string(form == word || form.size() > kLongestRunBytes ? "" : form);
 }
 
-bool is_accented_form(std::string_view term) { return !is_ascii(term) && fold_words(term) != term; }
+// Folding can make a word longer than a run, and would cut it when done again.
+bool is_accented_form(std::string_view term) {
+  return term.size() <= kLongestRunBytes && !is_ascii(term) && fold_words(term) != term;
+}
 
 std::string fold_words(std::string_view text) {
   std::string words;

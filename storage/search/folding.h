@@ -14,7 +14,8 @@ void for_each_folded_word(std::string_view text, VisitWord visit);
 // The same words, with a blank between them.
 [[nodiscard]] std::string fold_words(std::string_view text);
 // Stemmers go by accents, as in the Spanish ending "-ación". So a field with FOLD also has each
-// word as it is written, in lower case. Empty if that is the folded word.
+// word as it is written, in lower case and composed. Empty if that is the folded word.
+// REQUIRES: both are from for_each_folded_word().
 [[nodiscard]] std::string accented_form(std::string_view word, std::string_view source);
 // For a term of such a field. Only stems lead to these forms: patterns and corrections skip them.
 [[nodiscard]] bool is_accented_form(std::string_view term);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/prefetch.h"
+#include "storage/search/folding.h"
 
 namespace kvorum::search {
 namespace {
@@ -69,7 +70,10 @@ WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext
     parts[part]->list_words(words);
     if (!context.budget.may_allocate(2 * words.size() * sizeof(Wanted))) return;
     const bool is_one_word = words.size() == 1 && parts[part]->has_position();
-    if (is_one_word && follows_one_word && !pair_.has_value())
+    // In an extract, an accented form does not come directly after the word before it.
+    if (is_one_word && follows_one_word && !pair_.has_value() &&
+        (context.index.definition().folded_fields == 0 ||
+         !is_accented_form(context.index.words().text_of(words.front().term))))
       pair_.emplace(wanted_.back().word.term, words.front().term);
     follows_one_word = is_one_word;
     for (const WordInFields& word : words) wanted_.push_back({word, part});
@@ -86,7 +90,9 @@ WordPositions::Lists WordPositions::find_in(TermCell words) {
   TextFields field = 0;
   context_.budget.spend(positions_.size() + words.bytes.size() / 4);
   words.for_each_entry([&](uint32_t entry) {
-    if (entry >= kFirstValueMark) {
+    if (entry == kFormMark) {
+      --position;
+    } else if (entry >= kFirstValueMark) {
       if (std::exchange(mark, entry) == entry) position += kGapBetweenValues - 1;
       field = occurrence_after(mark).fields;
     } else if (!may_be_wanted_[entry % may_be_wanted_.size()]) [[likely]] {

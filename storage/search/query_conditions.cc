@@ -8,6 +8,7 @@
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
+#include "storage/search/search_box.h"
 #include "storage/search/unicode.h"
 #include "storage/search/word_queries.h"
 

@@ -36,7 +36,7 @@ absl::StatusOr<QueryRequest> QueryRequestReader::request_for(std::string_view te
 std::string_view QueryRequestReader::parameter(std::string_view name) {
   const auto found = options_.parameters.find(name);
   if (found != options_.parameters.end()) return found->second;
-  in_.fail(base::concat("No such parameter `", excerpt(name), "`"));
+  in_.fail(no_such_parameter(name));
   return {};
 }
 

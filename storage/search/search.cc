@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/prefetch.h"
+#include "storage/search/limits.h"
 #include "storage/search/profile.h"
 #include "storage/search/vectors/range_matcher.h"
 
@@ -146,12 +147,15 @@ bool Search::judge_candidates() {
 
 // It cannot pause within a portion, so the cost of this one decides the size of the next.
 void Search::judge_portion(DocumentPage& portion) {
-  constexpr size_t kStepsPerPortion = 32'768, kMostGrowth = 4;
+  constexpr size_t kMostGrowth = 4;
+  // Looking up the terms of patterns costs the same for any portion, and must not make it shrink.
+  const size_t most_steps =
+      32'768 + 2 * kStepsPerLookup * std::min(context_.expanded_terms, kMaxCompletions);
   const size_t before = budget_.spent_steps(), size = portion.size();
   judge(portion);
   const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / size;
   portion_size_ =
-      std::clamp<size_t>(kStepsPerPortion / steps_of_each, 1,
+      std::clamp<size_t>(most_steps / steps_of_each, 1,
                          std::min<size_t>(kMostGrowth * portion_size_, DocumentPage::kSize));
 }
 

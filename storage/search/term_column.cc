@@ -63,8 +63,8 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
   absl::InlinedVector<Tally, 64> tallies;
   base::LongLoop loop;
   const auto count = [&](TermCell cell, Occurrences Tally::*side) {
-    size_t previous = SIZE_MAX;  // the tally of the word before
-    cell.for_each_term([&](TermNumber number, const Occurrences& once) {
+    size_t current = SIZE_MAX, previous = SIZE_MAX;  // the tallies of the last two words
+    cell.for_each_term([&](TermNumber number, const Occurrences& once, bool is_form) {
       TermTable::Term& term = terms_[number];
       if (term.tally_at == 0) {
         tallies.push_back({{}, {}, &term, number});
@@ -73,11 +73,15 @@ uint64_t TermColumn::replace(DocumentNumber document, TermCell from, TermCell to
       tallies[term.tally_at - 1].*side += once;
       loop.step();
       if (term.text.size() == 0) return;  // the term of INDEXEMPTY takes no position
+      if (is_form) {
+        (tallies[term.tally_at - 1].*side).next_words = UINT8_MAX;  // any word may follow
+      } else {
+        previous = std::exchange(current, term.tally_at - 1);
+      }
       if (previous != SIZE_MAX) (tallies[previous].*side).next_words |= word_hint(number);
-      previous = term.tally_at - 1;
     });
   };
-  from.for_each_term([&](TermNumber number, const Occurrences&) {
+  from.for_each_term([&](TermNumber number, const Occurrences&, bool) {
     base::prefetch_bytes(&terms_[number], sizeof(TermTable::Term));
     loop.step();
   });
@@ -128,7 +132,7 @@ void TermColumn::remove_term(TermNumber number) {
 void TermColumn::add_stems(TermCell words, Language language) {
   if (language == language_) return;
   base::LongLoop loop;
-  words.for_each_term([&](TermNumber number, const Occurrences&) {
+  words.for_each_term([&](TermNumber number, const Occurrences&, bool) {
     loop.step();
     const uint32_t known = further_languages_[number];
     if ((known & bit_of(language)) != 0) return;

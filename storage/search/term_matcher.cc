@@ -65,12 +65,6 @@ class TermMatcher final : public Matcher {
     DocumentPage& found;
     PageScores* scores;
   };
-  // Looking up very many terms takes as long for a few documents as for their whole page. A search
-  // asks for a page in portions, so the first group's matches on it are kept.
-  struct KeptPage {
-    DocumentPage found{0};
-    std::unique_ptr<PageScores> scores = nullptr;  // null until one is needed
-  };
 
   bool add_to_last_group(TermNumber number);
   void add_exact(std::string_view text);
@@ -79,10 +73,6 @@ class TermMatcher final : public Matcher {
   [[nodiscard]] bool is_used_in(Language language, TermNumber word) const;
 
   [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
-  // Counts the candidates, and says whether their page will have so many that it pays to keep it.
-  [[nodiscard]] bool is_worth_keeping_page(const Finding& finding);
-  void find_in_first_group(const Finding& finding);
-  void keep_page(DocumentNumber page, bool with_scores);
   void find(Group& group, const Finding& finding);
   void find_by_postings(const Group& group, Term& term, const Finding& finding);
   void find_by_extract(Group& group, DocumentNumber document, const Finding& finding);
@@ -98,9 +88,6 @@ class TermMatcher final : public Matcher {
   std::bitset<256> allowed_hints_ =
       std::bitset<256>().set();  // the next_words that a match may have
   TermSet expanded_;             // empty unless the first group has just these terms
-  std::unique_ptr<KeptPage> kept_page_;
-  DocumentNumber asked_page_ = 0;
-  size_t asked_in_page_ = 0, asked_in_page_before_ = 0;  // candidates
   // Where mark() goes on.
   size_t marked_groups_ = 0, marked_terms_ = 0;
   DocumentNumber next_to_mark_ = 0;
@@ -146,6 +133,7 @@ void TermMatcher::add_expanded_terms() {
   const auto check_count = [&] {
     if (context_.expanded_terms + terms.size() > kMaxExpansions) budget.fail(too_many_expansions());
   };
+  const bool may_be_dropped = !query_.terms.empty() && query_.terms.front().is_prefix;
   for (const TermPattern& pattern : query_.terms) {
     if (!pattern.is_expanded()) continue;
     if (context_.expansions != nullptr &&
@@ -153,9 +141,10 @@ void TermMatcher::add_expanded_terms() {
       continue;
     PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, [&](TermNumber number) {
       terms.add(number);
-      check_count();
+      if (!may_be_dropped) check_count();
     });
   }
+  if (may_be_dropped && terms.size() > kMaxCompletions) return;  // see expansions.h
   check_count();
   context_.expanded_terms += terms.size();
   if (terms.size() == 0 || !budget.may_allocate(terms.size() * sizeof(Term))) return;
@@ -250,7 +239,9 @@ bool TermMatcher::mark(DocumentSet& candidates) {
 
 // Reading an extract takes about as long as so many lookups of a term's postings.
 bool TermMatcher::is_worth_reading_extracts(size_t candidates) const {
-  const size_t lookups_per_extract = is_of_words() ? 16 : 2;
+  const uint64_t mean_length = context_.index.total_length() / (context_.index.size() + 1);
+  const size_t lookups_per_extract =
+      is_of_words() ? std::clamp<size_t>(mean_length / 4, 16, 256) : 2;
   return !groups_.empty() && groups_.front().terms.size() > lookups_per_extract * candidates;
 }
 
@@ -259,7 +250,7 @@ void TermMatcher::keep_matches(DocumentPage& documents, PageScores* scores) {
   const size_t count = candidates.size();
   documents.clear();
   if (groups_.empty()) return;
-  find_in_first_group({candidates, count, documents, scores});
+  find(groups_.front(), {candidates, count, documents, scores});
   const ScoreBuffers::Borrowed more(context_.buffers, scores != nullptr && groups_.size() > 1);
   for (Group& group : std::span(groups_).subspan(1)) {
     DocumentPage found(candidates.first_number());
@@ -268,53 +259,12 @@ void TermMatcher::keep_matches(DocumentPage& documents, PageScores* scores) {
   }
 }
 
-bool TermMatcher::is_worth_keeping_page(const Finding& finding) {
-  if (const DocumentNumber page = finding.candidates.first_number(); page != asked_page_) {
-    asked_page_ = page;
-    asked_in_page_before_ = std::exchange(asked_in_page_, 0);
-  }
-  asked_in_page_ += finding.candidate_count;
-  // A single document may be one that is about to change, on any page.
-  const size_t expected =
-      std::max(asked_in_page_, finding.candidate_count > 1 ? asked_in_page_before_ : 0);
-  return !is_worth_reading_extracts(expected);
-}
-
-void TermMatcher::find_in_first_group(const Finding& finding) {
-  Group& group = groups_.front();
-  const DocumentNumber page = finding.candidates.first_number();
-  const bool has_many = group.terms.size() > kManyTerms;
-  const bool is_kept = kept_page_ != nullptr && kept_page_->found.first_number() == page &&
-                       (finding.scores == nullptr || kept_page_->scores != nullptr);
-  if (has_many && (is_worth_keeping_page(finding) || is_kept)) {
-    if (!is_kept) keep_page(page, finding.scores != nullptr);
-    finding.found = finding.candidates;
-    finding.found.keep_only(kept_page_->found);
-    if (finding.scores == nullptr) return;
-    finding.found.for_each(
-        [&](DocumentNumber each) { (*finding.scores)[each] = (*kept_page_->scores)[each]; });
-  } else if (is_worth_reading_extracts(finding.candidate_count)) {
+void TermMatcher::find(Group& group, const Finding& finding) {
+  if (&group == &groups_.front() && is_worth_reading_extracts(finding.candidate_count)) {
     finding.candidates.for_each(
         [&](DocumentNumber each) { find_by_extract(group, each, finding); });
-  } else {
-    find(group, finding);
+    return;
   }
-}
-
-// It also judges documents that have changed, but nobody asks for those.
-void TermMatcher::keep_page(DocumentNumber page, bool with_scores) {
-  if (kept_page_ == nullptr) kept_page_ = std::make_unique<KeptPage>();
-  if (with_scores && kept_page_->scores == nullptr) {
-    context_.budget.check_limits(sizeof(PageScores));
-    kept_page_->scores = std::make_unique_for_overwrite<PageScores>();
-  }
-  kept_page_->found = DocumentPage(page);
-  DocumentPage all(page);
-  for (DocumentNumber at = 0; at < DocumentPage::kSize; ++at) all.add(page + at);
-  find(groups_.front(), {all, DocumentPage::kSize, kept_page_->found, kept_page_->scores.get()});
-}
-
-void TermMatcher::find(Group& group, const Finding& finding) {
   const DocumentNumber front = finding.candidates.front(), back = finding.candidates.back();
   for (Term& term : group.terms) {
     if (!context_.budget.spend()) return;
@@ -359,7 +309,7 @@ void TermMatcher::find_by_extract(Group& group, DocumentNumber document, const F
   const bool has_set = expanded_.size() != 0;
   if (!context_.budget.spend(kTreeSteps + cell.bytes.size() * (has_set ? 1 : 4))) return;
   absl::InlinedVector<Term*, 8> terms;
-  cell.for_each_term([&](TermNumber number, const Occurrences&) {
+  cell.for_each_term([&](TermNumber number, const Occurrences&, bool) {
     if (has_set && !expanded_.has(number)) return;
     const auto term = std::ranges::lower_bound(group.terms, number, {}, &Term::number);
     if (term != group.terms.end() && term->number == number) terms.push_back(&*term);

@@ -31,7 +31,7 @@ std::string_view TokenReader::value_of(const Token& token, size_t most_bytes) {
   if (is_first_dialect()) {
     fail_at(token, "Syntax error: parameters need DIALECT 2,");
   } else if (found == options.parameters.end()) {
-    fail(base::concat("No such parameter `", excerpt(token.contents()), "`"));
+    fail(no_such_parameter(token.contents()));
   } else if ((parameter_bytes_ += std::min(found->second.size(), most_bytes)) > kMaxQueryBytes) {
     fail("ERR the parameters in a query's words and tags are limited to 1 MiB");
   } else {

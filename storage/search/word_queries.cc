@@ -1,12 +1,9 @@
 #include "storage/search/word_queries.h"
 
-#include <algorithm>
-#include <ranges>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "storage/search/folding.h"
 #include "storage/search/limits.h"
@@ -14,12 +11,6 @@
 
 namespace kvorum::search {
 namespace {
-
-// Text fields that all cut their text in one way.
-struct CutFields {
-  Cutting cutting;
-  TextFields fields;
-};
 
 // Plain fields come first. Where all cut alike, the set stays as it is: matchers have a shortcut
 // for kAllTextFields.
@@ -31,32 +22,9 @@ std::vector<CutFields> by_cutting(const Definition& definition, TextFields field
   return {{Cutting::kPlain, plain}, {Cutting::kFolded, folded}};
 }
 
-// `make` gets CutFields, and returns a QueryPart.
-QueryPart unite_cuttings(const Definition& definition, TextFields fields, auto make) {
-  std::vector<Query> parts;
-  for (const CutFields& each : by_cutting(definition, fields)) {
-    if (QueryPart part = make(each)) parts.push_back(*std::move(part));
-  }
-  if (parts.size() < 2) return join(Query::Kind::kOr, std::move(parts));
-  return Query{
-      .kind = Query::Kind::kOr, .origin = Query::Origin::kCuttings, .children = std::move(parts)};
-}
-
 // A query's word is one word for a plain field, even with escaped punctuation in it.
 void cut_query_word(std::string_view word, Cutting cutting, VisitWord visit) {
   cutting == Cutting::kPlain ? visit(to_lower(word), word) : for_each_folded_word(word, visit);
-}
-
-bool is_stop_word(const TokenReader& in, std::string_view word, std::string_view source,
-                  Cutting cutting) {
-  return !in.options.keeps_stop_words && in.definition.stop_words.has(word, source, cutting);
-}
-
-Query leaf_of(TokenReader& in, TermPattern term, TextFields fields, Query::Origin origin = {}) {
-  if (!in.count_word()) return {};
-  Query leaf{.kind = Query::Kind::kWord, .origin = origin, .text_fields = fields};
-  leaf.terms.push_back(std::move(term));
-  return leaf;
 }
 
 // `cut` gets a Cutting and a VisitWord. Stop words take no place in the indexed text, so they take
@@ -81,6 +49,7 @@ void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
   for (const std::string& each : in.options.synonyms.of_word(word, where.cutting)) {
     QueryPart cut = phrase_in(
         in, where, [&](Cutting cutting, VisitWord visit) { cut_query_word(each, cutting, visit); });
+    if (!cut.has_value() && !in.count_word()) return;  // cutting it has taken time too
     if (!cut.has_value()) continue;
     single_words.insert_range(cut->terms);
     cut->origin = Query::Origin::kExpansion;
@@ -88,35 +57,6 @@ void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
   }
   synonyms.terms.assign_range(single_words);
   if (!synonyms.terms.empty()) alternatives.push_back(std::move(synonyms));
-}
-
-// The word with its forms, and its synonyms.
-std::vector<Query> alternatives_for(TokenReader& in, std::string_view word, std::string_view source,
-                                    CutFields where) {
-  using enum TermPattern::Kind;
-  const bool stems = !in.options.verbatim && (where.fields & in.definition.stemmed_fields) != 0;
-  std::vector<Query> alternatives;
-  alternatives.push_back(leaf_of(in, {stems ? kStemmed : kExact, std::string(word)}, where.fields));
-  if (stems && where.cutting == Cutting::kFolded) {
-    if (std::string form = accented_form(word, source); !form.empty())
-      alternatives.push_back(
-          leaf_of(in, {kStemmed, std::move(form)}, where.fields, Query::Origin::kExpansion));
-  }
-  add_synonyms(in, word, where, alternatives);
-  return alternatives;
-}
-
-// For text such as "t-shirt", which is cut into `words`, but may be a synonym as a whole.
-QueryPart with_synonyms_of_whole(TokenReader& in, std::string_view text, TextFields fields,
-                                 std::vector<Query> words) {
-  QueryPart all = join(Query::Kind::kAnd, std::move(words), in.options.nearness);
-  if (!all.has_value()) return all;
-  std::vector<Query> alternatives;
-  alternatives.push_back(*std::move(all));
-  for (const CutFields& where : by_cutting(in.definition, fields))
-    add_synonyms(in, where.cutting == Cutting::kPlain ? to_lower(text) : fold_words(text), where,
-                 alternatives);
-  return join(Query::Kind::kOr, std::move(alternatives));
 }
 
 // Text without a word must not vanish from a pattern. No folded word has a blank.
@@ -138,91 +78,57 @@ std::string fold_wildcard(std::string_view pattern) {
   }
 }
 
-// Short words are similar to too many others, and a word with a digit is probably a product number.
-int allowed_typos(std::string_view word) {
-  constexpr size_t kLettersForOne = 5, kLettersForTwo = 9;
-  size_t letters = 0;
-  for (; !word.empty(); word.remove_prefix(first_letter_bytes(word)), ++letters) {
-    if (absl::ascii_isdigit(static_cast<unsigned char>(word.front()))) return 0;
-  }
-  return letters < kLettersForOne ? 0 : letters < kLettersForTwo ? 1 : 2;
-}
-
-Query completions_of(TokenReader& in, std::string_view word, TextFields fields) {
-  return leaf_of(in, {TermPattern::Kind::kWildcard, literal_in_wildcard(word) + "*"}, fields,
-                 Query::Origin::kExpansion);
-}
-
-// The alternatives' scores add up, so the word as it was typed scores above its completions and
-// corrections.
-Query typed_word(TokenReader& in, std::string_view word, std::string_view source, CutFields where,
-                 Typing typing) {
-  std::vector<Query> alternatives = alternatives_for(in, word, source, where);
-  if (typing.completes_last_word) alternatives.push_back(completions_of(in, word, where.fields));
-  if (const int typos = typing.allows_typos ? allowed_typos(word) : 0; typos != 0) {
-    alternatives.push_back(leaf_of(in,
-                                   {.kind = TermPattern::Kind::kFuzzy,
-                                    .text = std::string(word),
-                                    .distance = typos,
-                                    .allows_swaps = true,
-                                    .is_prefix = typing.completes_last_word},
-                                   where.fields, Query::Origin::kExpansion));
-  }
-  return *join(Query::Kind::kOr, std::move(alternatives));
-}
-
-// What is typed between two separators of plain fields. FOLD may cut it further.
-struct TypedPart {
-  std::string_view source;
-  Typing typing;
-  bool is_first = false;  // no part before it has a word to look for
-};
-
-// Stop words are left out. A last word that may become one only raises scores, as "lord of th"
-// must not need a word like "thermos". If there is nothing else to look for, it has to match.
-QueryPart typed_words(TokenReader& in, const TypedPart& part, CutFields where) {
-  std::vector<std::pair<std::string, std::string_view>> cut;
-  for_each_word(part.source, where.cutting, [&](std::string_view word, std::string_view source) {
-    cut.emplace_back(word, source);
-  });
-  std::vector<Query> words;
-  for (const auto& [word, source] : cut) {
-    Typing typing = part.typing;
-    typing.completes_last_word &= &word == &cut.back().first && source.end() == part.source.end();
-    const bool stops = is_stop_word(in, word, source, where.cutting);
-    if (stops && !typing.completes_last_word) continue;
-    Query query = stops ? completions_of(in, word, where.fields)
-                        : typed_word(in, word, source, where, typing);
-    if (typing.completes_last_word && !(part.is_first && words.empty()) &&
-        in.definition.stop_words.has_one_that_begins(word)) {
-      words.push_back({.kind = Query::Kind::kOptional, .children = {std::move(query)}});
-    } else {
-      words.push_back(std::move(query));
-    }
-  }
-  return join(Query::Kind::kAnd, std::move(words));
-}
-
-// The parts of what is typed between two blanks.
-std::vector<Query> typed_parts(TokenReader& in, std::string_view text, TextFields fields,
-                               Typing typing, bool is_first) {
-  std::vector<Query> parts;
-  for_each_word(text, Cutting::kPlain, [&](std::string_view, std::string_view source) {
-    TypedPart part{source, typing, is_first && parts.empty()};
-    part.typing.completes_last_word &= source.end() == text.end();
-    // If one kind of field drops the part, as FOLD does a dash or a stop word, both kinds drop it.
-    bool is_left_out = false;
-    QueryPart words = unite_cuttings(in.definition, fields, [&](CutFields where) {
-      QueryPart own = typed_words(in, part, where);
-      is_left_out |= !own.has_value();
-      return own;
-    });
-    if (!is_left_out) parts.push_back(*std::move(words));
-  });
-  return parts;
-}
-
 }  // namespace
+
+QueryPart unite_cuttings(const Definition& definition, TextFields fields,
+                         absl::FunctionRef<QueryPart(CutFields)> make) {
+  std::vector<Query> parts;
+  for (const CutFields& each : by_cutting(definition, fields)) {
+    if (QueryPart part = make(each)) parts.push_back(*std::move(part));
+  }
+  if (parts.size() < 2) return join(Query::Kind::kOr, std::move(parts));
+  return Query{
+      .kind = Query::Kind::kOr, .origin = Query::Origin::kCuttings, .children = std::move(parts)};
+}
+
+bool is_stop_word(const TokenReader& in, std::string_view word, std::string_view source,
+                  Cutting cutting) {
+  return !in.options.keeps_stop_words && in.definition.stop_words.has(word, source, cutting);
+}
+
+Query leaf_of(TokenReader& in, TermPattern term, TextFields fields, Query::Origin origin) {
+  if (!in.count_word()) return {};
+  Query leaf{.kind = Query::Kind::kWord, .origin = origin, .text_fields = fields};
+  leaf.terms.push_back(std::move(term));
+  return leaf;
+}
+
+std::vector<Query> alternatives_for(TokenReader& in, std::string_view word, std::string_view source,
+                                    CutFields where) {
+  using enum TermPattern::Kind;
+  const bool stems = !in.options.verbatim && (where.fields & in.definition.stemmed_fields) != 0;
+  std::vector<Query> alternatives;
+  alternatives.push_back(leaf_of(in, {stems ? kStemmed : kExact, std::string(word)}, where.fields));
+  if (stems && where.cutting == Cutting::kFolded) {
+    if (std::string form = accented_form(word, source); !form.empty())
+      alternatives.push_back(
+          leaf_of(in, {kStemmed, std::move(form)}, where.fields, Query::Origin::kExpansion));
+  }
+  add_synonyms(in, word, where, alternatives);
+  return alternatives;
+}
+
+QueryPart with_synonyms_of_whole(TokenReader& in, std::string_view text, TextFields fields,
+                                 std::vector<Query> words) {
+  QueryPart all = join(Query::Kind::kAnd, std::move(words), in.options.nearness);
+  if (!all.has_value()) return all;
+  std::vector<Query> alternatives;
+  alternatives.push_back(*std::move(all));
+  for (const CutFields& where : by_cutting(in.definition, fields))
+    add_synonyms(in, where.cutting == Cutting::kPlain ? to_lower(text) : fold_words(text), where,
+                 alternatives);
+  return join(Query::Kind::kOr, std::move(alternatives));
+}
 
 QueryPart query_of_word(TokenReader& in, std::string_view word, TextFields fields) {
   return unite_cuttings(in.definition, fields, [&](CutFields where) -> QueryPart {
@@ -267,31 +173,6 @@ QueryPart query_of_phrase(TokenReader& in, std::span<const std::string> words, T
       for (const std::string& word : words) cut_query_word(word, cutting, visit);
     });
   });
-}
-
-Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fields,
-                          Typing typing) {
-  // The limit may cut the last word, so it counts as a prefix. A letter that is cut is dropped.
-  if (text.size() > kMaxTypedBytes) {
-    text = text.substr(0, start_of_letter(text, kMaxTypedBytes));
-    typing.completes_last_word = true;
-  }
-  std::vector<Query> all;
-  for (const std::string_view between_blanks : base::split(text, " ")) {
-    Typing own = typing;
-    own.completes_last_word &= between_blanks.end() == text.end();
-    std::vector<Query> parts = typed_parts(in, between_blanks, fields, own, all.empty());
-    if (!fold_words(between_blanks).contains(' ')) {
-      all.append_range(parts | std::views::as_rvalue);
-    } else if (QueryPart whole =
-                   with_synonyms_of_whole(in, between_blanks, fields, std::move(parts))) {
-      all.push_back(*std::move(whole));
-    }
-  }
-  if (!all.empty()) return *join(Query::Kind::kAnd, std::move(all), in.options.nearness);
-  // Someone who looks for an emoji expects no results, unlike someone who has typed a bracket.
-  if (!is_ascii(text) && fold_words(text).empty()) return {};
-  return {.kind = Query::Kind::kEverything, .weight = 0};
 }
 
 }  // namespace kvorum::search

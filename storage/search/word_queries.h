@@ -5,7 +5,9 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "storage/search/query_conditions.h"
 
 namespace kvorum::search {
@@ -20,12 +22,26 @@ namespace kvorum::search {
 [[nodiscard]] QueryPart query_of_phrase(TokenReader& in, std::span<const std::string> words,
                                         TextFields fields);
 
-struct Typing {
-  bool completes_last_word = true;
-  bool allows_typos = false;
+// --- The parts of those, for search_box.cc.
+
+// Text fields that all cut their text in one way.
+struct CutFields {
+  Cutting cutting;
+  TextFields fields;
 };
-// For the raw text of a search box. All its words must match, so without any all keys do.
-[[nodiscard]] Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fields,
-                                        Typing typing);
+
+// The union of what `make` gives for the plain fields and for the folded ones.
+[[nodiscard]] QueryPart unite_cuttings(const Definition& definition, TextFields fields,
+                                       absl::FunctionRef<QueryPart(CutFields)> make);
+[[nodiscard]] bool is_stop_word(const TokenReader& in, std::string_view word,
+                                std::string_view source, Cutting cutting);
+[[nodiscard]] Query leaf_of(TokenReader& in, TermPattern term, TextFields fields,
+                            Query::Origin origin = {});
+// The word with its forms, and its synonyms.
+[[nodiscard]] std::vector<Query> alternatives_for(TokenReader& in, std::string_view word,
+                                                  std::string_view source, CutFields where);
+// For text such as "t-shirt", which is cut into `words`, but may be a synonym as a whole.
+[[nodiscard]] QueryPart with_synonyms_of_whole(TokenReader& in, std::string_view text,
+                                               TextFields fields, std::vector<Query> words);
 
 }  // namespace kvorum::search

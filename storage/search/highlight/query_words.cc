@@ -74,14 +74,14 @@ void QueryWords::add_forms(std::string_view text, TextFields fields, const Index
 }
 
 void QueryWords::add_word(std::string_view text, const Word& word) {
-  enter_word(text, word);
+  add_spelling(text, word);
   // The index also has words of FOLD fields with their accents, but find_in() sees them without.
   const TextFields folded = word.fields & definition_.folded_fields;
   if (folded != 0 && budget_.may_allocate(text.size()))
-    enter_word(fold_words(text), {folded, word.term});
+    add_spelling(fold_words(text), {folded, word.term});
 }
 
-void QueryWords::enter_word(std::string_view text, const Word& word) {
+void QueryWords::add_spelling(std::string_view text, const Word& word) {
   // The table doubles when it is seven eighths full.
   const bool may_grow = words_.size() == words_.capacity() - words_.capacity() / 8;
   const size_t slots = may_grow ? 2 * words_.capacity() : 0;

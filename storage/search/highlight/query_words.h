@@ -49,7 +49,7 @@ class QueryWords {
   void add_exact(std::string_view text, TextFields fields, const Index& index);
   void add_forms(std::string_view text, TextFields fields, const Index& index);
   void add_word(std::string_view text, const Word& word);
-  void enter_word(std::string_view text, const Word& word);
+  void add_spelling(std::string_view text, const Word& word);
   [[nodiscard]] std::optional<QueryTerm> term_of(std::string_view word, TextFields field);
   [[nodiscard]] std::optional<QueryTerm> pattern_of(std::string_view word, TextFields field);
 

@@ -147,6 +147,8 @@ TEST_F(SearchBox, WhatMayBecomeAStopWordOnlyRaisesScores) {
     HSET b name green,tea -> :1)");
   EXPECT_EQ(type("green t"), "b a");
   EXPECT_EQ(type("green te"), "b");
+  run({"HSET", "c", "name", "green thé"});
+  EXPECT_EQ(type("green thé"), "c");
 }
 
 TEST_F(SearchBox, ABeginningOfTooManyWordsDoesNotNarrowTheSearch) {
@@ -161,10 +163,24 @@ TEST_F(SearchBox, ABeginningOfTooManyWordsDoesNotNarrowTheSearch) {
   EXPECT_EQ(type("47"), "numbers");
 }
 
+TEST_F(SearchBox, ALastWordWithTooManyCorrectionsGetsNone) {
+  check("FT.CREATE i SCHEMA name TEXT FOLD -> +OK\nHSET a name modem -> :1");
+  std::string models;
+  for (size_t i = 0; i <= search::kMaxExpansions; ++i) models += base::concat("model", i, " ");
+  run({"HSET", "models", "name", models});
+  EXPECT_EQ(type("modem", "; $typos: true"), "a");
+  EXPECT_EQ(type("motel", "; $typos: true"), "");
+  run({"MULTI"});  // in which patterns are expanded at once
+  run({"FT.SEARCH", "i", "$q=>{$text: true; $typos: true}", "NOCONTENT", "PARAMS", "2", "q",
+       "modem", "DIALECT", "2"});
+  EXPECT_EQ(ask("EXEC"), "*1 *2 :1 a");
+}
+
 TEST_F(SearchBox, StemsGoByTheAccentsThatFoldingDrops) {
   check("FT.CREATE i LANGUAGE_FIELD l SCHEMA name TEXT SORTABLE FOLD -> +OK");
   for (const auto& [language, one, other] : {std::tuple("spanish", "iluminación", "iluminaciones"),
                                              {"french", "rayé", "rayées"},
+                                             {"french", "rayé", "raye\u0301es"},
                                              {"turkish", "gözlük", "gözlükler"}}) {
     for (const auto& [stored, typed] : {std::pair(one, other), {other, one}}) {
       run({"HSET", "k", "l", language, "name", stored});
@@ -189,6 +205,40 @@ TEST_F(SearchBox, AccentedFormsChangeNoPatternOrDistance) {
   EXPECT_LT(index_bytes() - before, 3 * ligatures.size());
 }
 
+TEST_F(SearchBox, AnAccentedFormHasThePositionOfItsWord) {
+  check(R"(
+    FT.CREATE i LANGUAGE french SCHEMA name TEXT FOLD note TEXT FOLD -> +OK
+    HSET a name café,vanille,fraise note noir -> :2
+    HSET b name robe,tachées,bleu,long -> :1)");
+  EXPECT_EQ(find("vanille café", "INORDER"), "");
+  EXPECT_EQ(find("café noir", "SLOP 0"), "");
+  EXPECT_EQ(find("\"fraise noir\""), "a");
+  EXPECT_EQ(find("\"café vanille\""), "a");
+  // "tach" is the stem of the accented form alone.
+  for (const char* query : {"robe taché", "taché bleu", "robe tach", "tach bleu", "robe tach bleu"})
+    EXPECT_EQ(find(query, "SLOP 0 INORDER"), "b") << query;
+  for (const char* query : {"taché robe", "taché long", "tach long"})
+    EXPECT_EQ(find(query, "SLOP 0 INORDER"), "") << query;
+}
+
+TEST_F(SearchBox, AWordThatFoldingMakesLongerThanARunIsFoundByItsBeginning) {
+  check("FT.CREATE i SCHEMA name TEXT FOLD -> +OK");
+  std::string thai;
+  for (int i = 0; i < 4; ++i) thai += "น้ำดื่มสะอาดสำหรับครอบครัว";
+  run({"HSET", "a", "name", thai});
+  EXPECT_EQ(type("น้ำดื่ม"), "a");
+}
+
+TEST_F(SearchBox, SynonymsWithoutAWordCountForTheLimitOfAQuery) {
+  add_products();
+  Words group = {"FT.SYNUPDATE", "i", "g", "pizza"};
+  for (std::string symbols; group.size() < 100;) group.push_back(symbols += "®");
+  ASSERT_EQ(run(group), "+OK\r\n");
+  std::string query;
+  for (int i = 0; i < 2000; ++i) query += "pizza ";
+  EXPECT_THAT(find_with(query, ""), testing::StartsWith("-ERR a query is limited to 131072 words"));
+}
+
 TEST_F(SearchBox, ManyTextsTogetherHaveTheLimitOfAQuery) {
   add_products();
   std::string query, text;
@@ -205,6 +255,7 @@ TEST_F(SearchBox, TextWithoutWordsMatchesAll) {
     EXPECT_EQ(type(text, "", "@kind:{food}"), "a d") << text;
   }
   EXPECT_EQ(type("🍕"), "");
+  EXPECT_EQ(type("the 🍕"), "");
 }
 
 TEST_F(SearchBox, TyposGoByTheLengthOfAWord) {
