@@ -44,8 +44,8 @@ class CrowdTest(WitnessTest):
         port = node.port if self.tls is None else self.tls_ports[node]
         return self.enterContext(contextlib.closing(Crowd(port, count, self.tls)))
 
-    def subscribers(self, node, channel):
-        crowd = self.crowd(node)
+    def subscribers(self, node, channel, count=CROWD):
+        crowd = self.crowd(node, count)
         crowd.ask(["PING"], b"+PONG\r\n")  # moves it to an I/O thread, if there is one
         crowd.ask(["SUBSCRIBE", channel], array(bulk(b"subscribe"), bulk(channel), b":1\r\n"))
         return crowd
@@ -186,22 +186,22 @@ class AllAreServedByOtherTransports(CrowdTest):
         self.check_long_message()
         self.assertGreater(int(self.leader.info("stats")["io_threaded_writes_processed"]), CROWD)
 
-    def check_with_stopped_threads(self, text, times):
+    def check_with_stopped_threads(self, text, times, count=CROWD, flags=()):
         def counted():
             return int(self.leader.info("memory")["mem_clients_normal"])
 
-        self.start("--io-threads", "3")
-        crowd = self.subscribers(self.leader, b"channel")
+        self.start("--io-threads", "3", *flags)
+        crowd = self.subscribers(self.leader, b"channel", count)
         self.leader.ask("CONFIG", "SET", "io-threads", 1)  # further clients stay with the loop
-        wait_for(lambda: counted() < CROWD * 4096, "the input buffers are freed")
+        wait_for(lambda: counted() < count * 4096, "the input buffers are freed")
         tasks = Path(f"/proc/{self.leader.process.pid}/task").iterdir()
         with stopped_threads(*(int(task.name) for task in tasks
                                if (task / "comm").read_text().startswith("kvorum-io-"))):
             for _ in range(times):
                 self.leader.ask("PUBLISH", "channel", text)
-            wait_for(lambda: counted() > times * len(text) + CROWD * 4096, "the copies count")
+            wait_for(lambda: counted() > times * len(text) + count * 4096, "the copies count")
         message = array(bulk(b"message"), bulk(b"channel"), bulk(text))
-        self.assertEqual(crowd.receive(message * times), CROWD)
+        self.assertEqual(crowd.receive(message * times), count)
         self.check_peaks()
 
     def test_a_long_message_for_threads_that_get_no_processor(self):
@@ -209,6 +209,9 @@ class AllAreServedByOtherTransports(CrowdTest):
 
     def test_short_messages_for_threads_that_get_no_processor(self):
         self.check_with_stopped_threads(TEXT[:5000], 60)
+
+    def test_threads_that_get_no_processor_under_a_low_limit(self):
+        self.check_with_stopped_threads(TEXT[:600_000], 1, 10, ("--maxmemory-clients", "1mb"))
 
     def test_threads_leave_long_requests_in_the_sockets(self):
         self.start("--io-threads", "3")
