@@ -105,6 +105,16 @@ std::vector<Query> typed_parts(TokenReader& in, std::string_view text, TextField
   return parts;
 }
 
+// Whether something beyond ASCII lies outside the words.
+bool has_symbol(std::string_view text) {
+  std::string rest(text);
+  for_each_folded_word(text, [&](std::string_view, std::string_view source) {
+    rest.replace(static_cast<size_t>(source.data() - text.data()), source.size(), source.size(),
+                 ' ');
+  });
+  return !is_ascii(rest);
+}
+
 }  // namespace
 
 Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fields,
@@ -115,14 +125,11 @@ Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fie
     typing.completes_last_word = true;
   }
   std::vector<Query> all;
-  bool has_symbol = false;
   for (const std::string_view between_blanks : base::split(text, " ")) {
     Typing own = typing;
     own.completes_last_word &= between_blanks.end() == text.end();
     std::vector<Query> parts = typed_parts(in, between_blanks, fields, own, all.empty());
-    const std::string folded = fold_words(between_blanks);
-    has_symbol |= folded.empty() && !is_ascii(between_blanks);
-    if (!folded.contains(' ')) {
+    if (!fold_words(between_blanks).contains(' ')) {
       all.append_range(parts | std::views::as_rvalue);
     } else if (QueryPart whole =
                    with_synonyms_of_whole(in, between_blanks, fields, std::move(parts))) {
@@ -131,7 +138,7 @@ Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fie
   }
   if (!all.empty()) return *join(Query::Kind::kAnd, std::move(all), in.options.nearness);
   // Someone who looks for an emoji expects no results, unlike someone who has typed a bracket.
-  if (has_symbol) return {};
+  if (has_symbol(text)) return {};
   return {.kind = Query::Kind::kEverything, .weight = 0};
 }
 

@@ -42,8 +42,12 @@ bool begins_with_escape(std::string_view text) {
 
 StopWords::StopWords(std::span<const std::string> words) {
   for (const std::string& word : words) {
-    longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(),
-                         folded_.insert(fold_words(word)).first->size()});
+    const std::string folded = fold_words(word);
+    longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(), folded.size()});
+    folded_.insert(folded);
+    for_each_folded_word(word, [&](std::string_view each, std::string_view source) {
+      if (each == folded) folded_.insert(accented_form(each, source));
+    });
   }
   sorted_.append_range(words_);
   sorted_.append_range(folded_);
@@ -57,8 +61,9 @@ bool StopWords::has_one_that_begins(std::string_view text) const {
 
 // The stop word "für" also stops "fur", but "the" does not stop the French "thé".
 bool StopWords::has_folded(std::string_view word, std::string_view source) const {
-  return folded_.contains(word) &&
-         (accented_form(word, source).empty() || words_.contains(to_lower(source)));
+  if (!folded_.contains(word)) return false;
+  const std::string accented = accented_form(word, source);
+  return accented.empty() || folded_.contains(accented);
 }
 
 StopWords StopWords::of_english() {

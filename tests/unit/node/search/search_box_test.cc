@@ -221,6 +221,16 @@ TEST_F(SearchBox, AnAccentedFormHasThePositionOfItsWord) {
     EXPECT_EQ(find(query, "SLOP 0 INORDER"), "") << query;
 }
 
+TEST_F(SearchBox, AStopWordStopsItsComposedAndDecomposedForms) {
+  for (const char* stop_word : {"für", "fu\u0308r"}) {
+    run({"FLUSHALL"});
+    run({"FT.CREATE", "i", "STOPWORDS", "1", stop_word, "SCHEMA", "name", "TEXT", "FOLD"});
+    run({"HSET", "a", "name", "tee für kinder"});
+    run({"HSET", "b", "name", "tee fu\u0308r kinder"});
+    EXPECT_EQ(find_set("\"tee kinder\""), "a b") << stop_word;
+  }
+}
+
 TEST_F(SearchBox, AWordThatFoldingMakesLongerThanARunIsFoundByItsBeginning) {
   check("FT.CREATE i SCHEMA name TEXT FOLD -> +OK");
   std::string thai;
@@ -254,8 +264,7 @@ TEST_F(SearchBox, TextWithoutWordsMatchesAll) {
     EXPECT_EQ(type(text).size(), 7u) << text;
     EXPECT_EQ(type(text, "", "@kind:{food}"), "a d") << text;
   }
-  EXPECT_EQ(type("🍕"), "");
-  EXPECT_EQ(type("the 🍕"), "");
+  for (const char* text : {"🍕", "the 🍕", "the🍕 ", "the,🍕"}) EXPECT_EQ(type(text), "") << text;
 }
 
 TEST_F(SearchBox, TyposGoByTheLengthOfAWord) {
