@@ -1,9 +1,9 @@
 #!/bin/bash
 # Sourced by scripts/run and build-tools.
 
-# await_ends PID...: returns when all have ended. In a trap, `wait` cannot do that: if a second
-# signal has arrived just before it was set to be ignored, every `wait` returns at once.
-await_ends() {
+# wait_for_exit PID...: polls until all have exited. `wait` is unreliable in a trap: it returns at
+# once if a second signal arrived just before the trap began to ignore signals.
+wait_for_exit() {
   local pid
   for pid in "$@"; do
     while kill -0 "$pid" 2>/dev/null; do sleep 0.05; done

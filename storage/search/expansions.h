@@ -20,7 +20,6 @@ namespace kvorum::search {
 [[nodiscard]] const TermColumn& column_of(const Query& query, const Index& index);
 // True for the completions of a typed word that is a prefix of more than kMaxCompletions words,
 // such as the "4" of article numbers. They then match all keys, as a search box must give no error.
-// If only its corrections (TermPattern::is_prefix) are that many, they match no key.
 [[nodiscard]] bool has_too_many_completions(const Query& query, const Index& index);
 [[nodiscard]] absl::Status too_many_expansions();
 

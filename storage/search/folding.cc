@@ -122,7 +122,8 @@ std::string accented_form(std::string_view word, std::string_view source) {
   return std::string(form == word || form.size() > kLongestRunBytes ? "" : form);
 }
 
-// Folding can make a word longer than a run, and would cut it when done again.
+// Folding can make a word longer than kLongestRunBytes. fold_words() would split such a word, so
+// without the check of the size it would look like an accented form.
 bool is_accented_form(std::string_view term) {
   return term.size() <= kLongestRunBytes && !is_ascii(term) && fold_words(term) != term;
 }

@@ -147,10 +147,11 @@ bool Search::judge_candidates() {
 
 // It cannot pause within a portion, so the cost of this one decides the size of the next.
 void Search::judge_portion(DocumentPage& portion) {
-  constexpr size_t kMostGrowth = 4;
-  // Looking up the terms of patterns costs the same for any portion, and must not make it shrink.
+  constexpr size_t kStepsPerPortion = 32'768, kMostGrowth = 4;
+  // Every portion looks up all terms of the patterns, whatever its size. Without extra steps for
+  // that, portions would keep shrinking.
   const size_t most_steps =
-      32'768 + 2 * kStepsPerLookup * std::min(context_.expanded_terms, kMaxCompletions);
+      kStepsPerPortion + 2 * kStepsPerLookup * std::min(context_.expanded_terms, kMaxCompletions);
   const size_t before = budget_.spent_steps(), size = portion.size();
   judge(portion);
   const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / size;

@@ -12,7 +12,8 @@ struct Typing {
   bool allows_typos = false;
 };
 
-// All words must match, so without any all keys do. Errors go to `in`, of which no token is taken.
+// The query requires all words of `text`. Without words, it matches all keys, or none if the text
+// has a symbol such as an emoji. Reports errors to `in`, but reads no token from it.
 [[nodiscard]] Query query_of_typed_text(TokenReader& in, std::string_view text, TextFields fields,
                                         Typing typing);
 

@@ -133,7 +133,7 @@ void TermMatcher::add_expanded_terms() {
   const auto check_count = [&] {
     if (context_.expanded_terms + terms.size() > kMaxExpansions) budget.fail(too_many_expansions());
   };
-  const bool may_be_dropped = !query_.terms.empty() && query_.terms.front().is_prefix;
+  const bool corrects_last_word = !query_.terms.empty() && query_.terms.front().is_prefix;
   for (const TermPattern& pattern : query_.terms) {
     if (!pattern.is_expanded()) continue;
     if (context_.expansions != nullptr &&
@@ -141,10 +141,11 @@ void TermMatcher::add_expanded_terms() {
       continue;
     PatternScan(pattern).proceed(column_, /*may_pause=*/false, budget, [&](TermNumber number) {
       terms.add(number);
-      if (!may_be_dropped) check_count();
+      if (!corrects_last_word) check_count();
     });
   }
-  if (may_be_dropped && terms.size() > kMaxCompletions) return;  // see expansions.h
+  // A search box must give no error, so a word with too many corrections gets none.
+  if (corrects_last_word && terms.size() > kMaxCompletions) return;
   check_count();
   context_.expanded_terms += terms.size();
   if (terms.size() == 0 || !budget.may_allocate(terms.size() * sizeof(Term))) return;

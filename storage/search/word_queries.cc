@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/text.h"
 #include "storage/search/folding.h"
 #include "storage/search/limits.h"
 #include "storage/search/unicode.h"
@@ -49,8 +48,11 @@ void add_synonyms(TokenReader& in, std::string_view word, CutFields where,
   for (const std::string& each : in.options.synonyms.of_word(word, where.cutting)) {
     QueryPart cut = phrase_in(
         in, where, [&](Cutting cutting, VisitWord visit) { cut_query_word(each, cutting, visit); });
-    if (!cut.has_value() && !in.count_word()) return;  // cutting it has taken time too
-    if (!cut.has_value()) continue;
+    if (!cut.has_value()) {
+      // A synonym without words, such as "®", still counts towards the query's limit.
+      if (!in.count_word()) return;
+      continue;
+    }
     single_words.insert_range(cut->terms);
     cut->origin = Query::Origin::kExpansion;
     if (cut->kind == Query::Kind::kAnd) alternatives.push_back(*std::move(cut));

@@ -1,5 +1,4 @@
 // FT.HYBRID, and the shape of its reply.
-#include <memory>
 #include <utility>
 
 #include "server/commands/search/handlers.h"

@@ -132,7 +132,8 @@ void ft_sugdel_command(CommandContext& context) {
     return context.reply.integer(0);
   const auto& suggestions = entry->as<storage::Suggestions>();
   const std::optional<storage::Suggestion> old = find_meant_suggestion(context, suggestions);
-  if (suggestions.size() == size_t{old.has_value()}) {  // none is left
+  const uint64_t remaining = suggestions.size() - (old.has_value() ? 1 : 0);
+  if (remaining == 0) {
     context.keys.change({.kind = storage::EffectKind::kDelete,
                          .database = context.session.database,
                          .key = context.arguments[1]});

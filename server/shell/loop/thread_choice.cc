@@ -37,7 +37,7 @@ absl::Status ThreadChoice::find_default() {
 }
 
 void ThreadChoice::follow_options(size_t clients) {
-  threads_.set_client_limit(limit_of_client_buffers(options_.values()));
+  threads_.set_client_memory_limit(limit_of_client_buffers(options_.values()));
   const auto wanted = static_cast<size_t>(options_.values().io_threads_in_force() - 1);
   if (std::exchange(wanted_, wanted) == wanted) return;
   const size_t kept = std::max(clients, kClientsBeforeThreads);

@@ -39,7 +39,9 @@ class IoThreads {
   size_t in_use() const { return in_use_; }
   size_t started() const { return workers_.size(); }
   // maxmemory-clients, which counts what the threads hold. 0: no limit.
-  void set_client_limit(size_t bytes) { client_limit_ = bytes == 0 ? SIZE_MAX : bytes; }
+  void set_client_memory_limit(size_t bytes) {
+    client_memory_limit_ = bytes == 0 ? SIZE_MAX : bytes;
+  }
   // The file descriptors needed for this number of threads.
   static size_t open_files(size_t threads);
   // The number of sockets that threads still have to close, beyond the reserve in open_files().
@@ -69,7 +71,7 @@ class IoThreads {
   void count_write() { ++figures_.writes; }
   // Of clients above their share: what was handed to the threads, and may not be in the sockets.
   size_t& long_output_bytes() { return long_output_bytes_; }
-  size_t client_limit() const { return client_limit_; }
+  size_t client_memory_limit() const { return client_memory_limit_; }
   size_t connections() const { return connections_; }
 
  private:
@@ -84,7 +86,7 @@ class IoThreads {
   std::vector<std::unique_ptr<Worker>> workers_;
   size_t in_use_ = 0;  // the first in_use_ workers get new connections
   size_t connections_ = 0, closing_ = 0;
-  size_t long_output_bytes_ = 0, client_limit_ = SIZE_MAX;
+  size_t long_output_bytes_ = 0, client_memory_limit_ = SIZE_MAX;
   // Members, as an event may run a script whose collect_now() must resume at the same report.
   Mail<Report> taken_;
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;

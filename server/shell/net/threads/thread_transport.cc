@@ -170,15 +170,14 @@ Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   size_t bytes = 0;
   for (const std::string_view piece : pieces) bytes += piece.size();
-  // The copies must not get clients evicted. So all clients have equal shares of an eighth of
-  // maxmemory-clients, and those who come first may take another eighth.
-  const size_t eighth = threads_.client_limit() / 8;
+  // The threads' copies count towards maxmemory-clients, and must not get clients evicted. An
+  // eighth of it is divided into equal shares. Another eighth is a pool for clients that need more.
+  const size_t eighth = threads_.client_memory_limit() / 8;
   const size_t share =
       std::clamp(eighth / (threads_.connections() + 1), kLeastShareBytes, kMostShareBytes);
-  const size_t for_first = std::min(eighth, kCrowdedBytes);
+  const size_t pool = std::min(eighth, kMaxPoolBytes);
   const size_t taken_by_others = threads_.long_output_bytes() - long_output_bytes_;
-  const size_t most =
-      std::clamp(for_first - std::min(for_first, taken_by_others), share, kMaxUnsentBytes);
+  const size_t most = std::clamp(pool - std::min(pool, taken_by_others), share, kMaxUnsentBytes);
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
   if (handed_bytes_ - known_sent_bytes_ + bytes > share) known_sent_bytes_ = served_->sent_bytes();
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;

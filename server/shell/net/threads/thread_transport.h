@@ -23,10 +23,9 @@ class ThreadTransport final : public Transport {
  public:
   // write_now() takes nothing while this much is with the thread and not yet in the socket.
   static constexpr size_t kMaxUnsentBytes = size_t{256} * 1024;
-  // Once the threads have kCrowdedBytes together, as when many clients get one message, it takes
-  // only a client's share.
+  // When the pool is used up, as when many clients get one message, it takes only a client's share.
   static constexpr size_t kLeastShareBytes = 1024, kMostShareBytes = size_t{16} * 1024;
-  static constexpr size_t kCrowdedBytes = size_t{8} << 20;
+  static constexpr size_t kMaxPoolBytes = size_t{8} << 20;
 
   // Chooses a thread. accept() comes next, with what Transport::release() has returned.
   ThreadTransport(IoThreads& threads, SocketKind kind, std::shared_ptr<TlsStream> tls,
