@@ -1,7 +1,7 @@
 #!/bin/bash
 # Sourced by scripts/run and build-tools.
 
-# ignore_signals SIGNAL...: for a trap that stops the script. It also drops all further error output,
+# ignore_signals SIGNAL...: for a trap that stops the script. It drops all further error output,
 # as bash prints an internal warning if one of the signals has just arrived.
 ignore_signals() {
   exec 2>/dev/null

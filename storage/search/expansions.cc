@@ -56,6 +56,7 @@ bool Expansions::proceed() {
           expansion.scan->proceed(*column, /*may_pause=*/true, budget_, [&](TermNumber term) {
             expansion.terms.push_back(term);
             budget_.may_allocate(2 * sizeof(term));
+            // A search box drops too many corrections instead of failing (term_matcher.cc).
             if (!pattern.is_prefix && own.matched.add(term)) ++scanned_matches_;
             if (scanned_matches_ > kMaxExpansions) budget_.fail(too_many_expansions());
           });

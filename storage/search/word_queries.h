@@ -22,7 +22,7 @@ namespace kvorum::search {
 [[nodiscard]] QueryPart query_of_phrase(TokenReader& in, std::span<const std::string> words,
                                         TextFields fields);
 
-// --- The parts of those, for search_box.cc.
+// --- Helpers of the functions above, which search_box.cc uses too.
 
 // Text fields that all cut their text in one way.
 struct CutFields {

@@ -23,7 +23,8 @@ class ThreadTransport final : public Transport {
  public:
   // write_now() takes nothing while this much is with the thread and not yet in the socket.
   static constexpr size_t kMaxUnsentBytes = size_t{256} * 1024;
-  // When the pool is used up, as when many clients get one message, it takes only a client's share.
+  // Beyond a share for each, all clients draw on one pool of unsent bytes. When that is used up, as
+  // when many clients get one message, write_now() takes only the client's share.
   static constexpr size_t kLeastShareBytes = 1024, kMostShareBytes = size_t{16} * 1024;
   static constexpr size_t kMaxPoolBytes = size_t{8} << 20;
 
