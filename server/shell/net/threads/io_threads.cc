@@ -48,6 +48,19 @@ absl::Status IoThreads::open() {
   return status;
 }
 
+void IoThreads::set_client_memory_limit(size_t bytes) {
+  client_memory_limit_ = bytes == 0 ? SIZE_MAX : bytes;
+  update_share_and_pool();
+}
+
+// The threads' copies count towards maxmemory-clients, and must not get clients evicted. An eighth
+// of it is divided into equal shares. Another eighth is a pool for clients that need more.
+void IoThreads::update_share_and_pool() {
+  const size_t eighth = client_memory_limit_ / 8;
+  share_bytes_ = std::clamp(eighth / (connections_ + 1), kLeastShareBytes, kMostShareBytes);
+  pool_bytes_ = std::min(eighth, kMaxPoolBytes);
+}
+
 size_t IoThreads::open_files(size_t threads) {
   constexpr size_t kOfTheLoop = 2;  // its doorbell, and hang_ups_
   return threads == 0 ? 0 : kOfTheLoop + kClosingFiles + threads * IoThread::kOpenFiles;
@@ -85,6 +98,7 @@ IoThreads::Worker& IoThreads::add_connection() {
                                               [](const auto& each) { return each->connections; });
   ++worker.connections;
   ++connections_;
+  update_share_and_pool();
   return worker;
 }
 
@@ -92,6 +106,7 @@ void IoThreads::connection_closes(Worker& worker) {
   --worker.connections;
   --connections_;
   ++closing_;
+  update_share_and_pool();
 }
 
 // --- Mail.

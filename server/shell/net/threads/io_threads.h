@@ -28,6 +28,11 @@ class IoThreads {
     size_t connections = 0;
   };
 
+  // Beyond a share for each, all clients draw on one pool of unsent bytes. When that is used up, as
+  // when many clients get one message, ThreadTransport::write_now() takes only the client's share.
+  static constexpr size_t kLeastShareBytes = 1024, kMostShareBytes = size_t{16} * 1024;
+  static constexpr size_t kMaxPoolBytes = size_t{8} << 20;
+
   // `loop` outlives this object.
   explicit IoThreads(uv_loop_t* loop) : loop_(loop) {}
 
@@ -39,9 +44,7 @@ class IoThreads {
   size_t in_use() const { return in_use_; }
   size_t started() const { return workers_.size(); }
   // maxmemory-clients, which counts what the threads hold. 0: no limit.
-  void set_client_memory_limit(size_t bytes) {
-    client_memory_limit_ = bytes == 0 ? SIZE_MAX : bytes;
-  }
+  void set_client_memory_limit(size_t bytes);
   // The file descriptors needed for this number of threads.
   static size_t open_files(size_t threads);
   // The number of sockets that threads still have to close, beyond the reserve in open_files().
@@ -70,12 +73,13 @@ class IoThreads {
   void forget_due(ThreadTransport& transport);
   void count_write() { ++figures_.writes; }
   // Of clients above their share: what was handed to the threads, and may not be in the sockets.
-  size_t& long_output_bytes() { return long_output_bytes_; }
-  size_t client_memory_limit() const { return client_memory_limit_; }
-  size_t connections() const { return connections_; }
+  size_t& bytes_of_clients_above_share() { return bytes_of_clients_above_share_; }
+  size_t share_bytes() const { return share_bytes_; }
+  size_t pool_bytes() const { return pool_bytes_; }
 
  private:
   absl::Status open();
+  void update_share_and_pool();
   void take_reports(bool at_once);
   void read_reports(bool at_once);
   void call_due();
@@ -86,7 +90,10 @@ class IoThreads {
   std::vector<std::unique_ptr<Worker>> workers_;
   size_t in_use_ = 0;  // the first in_use_ workers get new connections
   size_t connections_ = 0, closing_ = 0;
-  size_t long_output_bytes_ = 0, client_memory_limit_ = SIZE_MAX;
+  size_t client_memory_limit_ = SIZE_MAX;
+  // Both follow from client_memory_limit_ and connections_.
+  size_t share_bytes_ = kMostShareBytes, pool_bytes_ = kMaxPoolBytes;
+  size_t bytes_of_clients_above_share_ = 0;
   // Members, as an event may run a script whose collect_now() must resume at the same report.
   Mail<Report> taken_;
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;

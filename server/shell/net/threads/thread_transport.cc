@@ -38,7 +38,7 @@ void ThreadTransport::close() {
   closing_ = true;
   reading_ = false;
   if (due_) threads_.forget_due(*this);
-  count_long_output(0);
+  count_bytes_while_above_share(0);
   descriptor_ = -1;
   threads_.connection_closes(worker_);
   order(Order::Kind::kClose);
@@ -86,7 +86,7 @@ void ThreadTransport::take_report(Report::Kind kind, bool at_once) {
   if (kind == Report::Kind::kInputEnded) input_end_ = served_->input_end();
   if (kind == Report::Kind::kSent) asked_if_sent_ = false;
   if (kind == Report::Kind::kWriteFailed) write_failed_ = true;
-  if (long_output_bytes_ != 0) count_long_output(unsent_bytes());
+  if (bytes_while_above_share_ != 0) count_bytes_while_above_share(unsent_bytes());
   at_once ? call_events() : call_events_later();
 }
 
@@ -170,20 +170,15 @@ Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   size_t bytes = 0;
   for (const std::string_view piece : pieces) bytes += piece.size();
-  // The threads' copies count towards maxmemory-clients, and must not get clients evicted. An
-  // eighth of it is divided into equal shares. Another eighth is a pool for clients that need more.
-  const size_t eighth = threads_.client_memory_limit() / 8;
-  const size_t share =
-      std::clamp(eighth / (threads_.connections() + 1), kLeastShareBytes, kMostShareBytes);
-  const size_t pool = std::min(eighth, kMaxPoolBytes);
-  const size_t taken_by_others = threads_.long_output_bytes() - long_output_bytes_;
+  const size_t share = threads_.share_bytes(), pool = threads_.pool_bytes();
+  const size_t taken_by_others = threads_.bytes_of_clients_above_share() - bytes_while_above_share_;
   const size_t most = std::clamp(pool - std::min(pool, taken_by_others), share, kMaxUnsentBytes);
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
   if (handed_bytes_ - known_sent_bytes_ + bytes > share) known_sent_bytes_ = served_->sent_bytes();
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
   if (writes_later_ || unsent >= most) return {Transfer::Outcome::kNotNow, 0, ""};
   const size_t taken = hand_over(pieces, most - unsent);
-  if (unsent + taken > share) count_long_output(unsent + taken);
+  if (unsent + taken > share) count_bytes_while_above_share(unsent + taken);
   return {Transfer::Outcome::kDone, static_cast<uint32_t>(taken), ""};
 }
 
@@ -201,8 +196,8 @@ void ThreadTransport::wait_for_room() {
   write_failed_ ? call_events_later() : ask_if_sent();
 }
 
-void ThreadTransport::count_long_output(size_t bytes) {
-  threads_.long_output_bytes() += bytes - std::exchange(long_output_bytes_, bytes);
+void ThreadTransport::count_bytes_while_above_share(size_t bytes) {
+  threads_.bytes_of_clients_above_share() += bytes - std::exchange(bytes_while_above_share_, bytes);
   if (bytes != 0) ask_if_sent();
 }
 

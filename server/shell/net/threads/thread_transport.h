@@ -21,12 +21,9 @@ namespace kvorum::server {
 
 class ThreadTransport final : public Transport {
  public:
-  // write_now() takes nothing while this much is with the thread and not yet in the socket.
+  // write_now() takes nothing while this much is with the thread and not yet in the socket. The
+  // bound is lower when other clients use up the pool of IoThreads.
   static constexpr size_t kMaxUnsentBytes = size_t{256} * 1024;
-  // Beyond a share for each, all clients draw on one pool of unsent bytes. When that is used up, as
-  // when many clients get one message, write_now() takes only the client's share.
-  static constexpr size_t kLeastShareBytes = 1024, kMostShareBytes = size_t{16} * 1024;
-  static constexpr size_t kMaxPoolBytes = size_t{8} << 20;
 
   // Chooses a thread. accept() comes next, with what Transport::release() has returned.
   ThreadTransport(IoThreads& threads, SocketKind kind, std::shared_ptr<TlsStream> tls,
@@ -77,7 +74,7 @@ class ThreadTransport final : public Transport {
   void order(Order::Kind kind, size_t number = 0);
   size_t hand_over(std::span<const std::string_view> pieces, size_t most);
   size_t unsent_bytes() const;
-  void count_long_output(size_t bytes);
+  void count_bytes_while_above_share(size_t bytes);
   void ask_if_sent();
   bool has_input() const { return !unread_.empty() || !input_end_.done(); }
   void count_used(size_t bytes);
@@ -96,8 +93,8 @@ class ThreadTransport final : public Transport {
   int descriptor_ = -1;    // the thread closes it, but only after close()
   size_t used_bytes_ = 0;  // of the input, since the thread was last told
   uint64_t handed_bytes_ = 0;
-  uint64_t known_sent_bytes_ = 0;  // served_->sent_bytes() when it was last looked at
-  size_t long_output_bytes_ = 0;   // its part of IoThreads::long_output_bytes()
+  uint64_t known_sent_bytes_ = 0;       // served_->sent_bytes() when it was last looked at
+  size_t bytes_while_above_share_ = 0;  // its part of IoThreads::bytes_of_clients_above_share()
   resp::FoundCommands found_;
   std::string unread_;  // input that could not be delivered when it came
   Transfer input_end_;  // kDone until the thread reports the end of the input
