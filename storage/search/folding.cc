@@ -115,6 +115,7 @@ std::string accented_form(std::string_view word, std::string_view source) {
   // A source that is much longer has given many words, each of which would repeat it.
   if (base::equal_ignoring_case(word, source) || source.size() > 4 * word.size()) return {};
   const std::string lower = to_lower(source);
+  if (lower == word) return {};  // a folded word is composed already
   const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> composed(
       utf8proc_NFC(reinterpret_cast<const utf8proc_uint8_t*>(lower.c_str())), &std::free);
   CHECK(composed != nullptr);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 #include <vector>
 
 #include "base/long_work.h"
@@ -42,12 +43,14 @@ bool begins_with_escape(std::string_view text) {
 
 StopWords::StopWords(std::span<const std::string> words) {
   for (const std::string& word : words) {
-    const std::string folded = fold_words(word);
-    longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(), folded.size()});
-    folded_.insert(folded);
+    std::string folded, accented;  // `accented` stays empty if folding gives several words
     for_each_folded_word(word, [&](std::string_view each, std::string_view source) {
-      if (each == folded) folded_.insert(accented_form(each, source));
+      accented = folded.empty() ? accented_form(each, source) : "";
+      folded.append(folded.empty() ? "" : " ").append(each);
     });
+    longest_ = std::max({longest_, words_.insert(to_lower(word)).first->size(), folded.size()});
+    if (!folded.empty()) folded_.insert(std::move(folded));
+    if (!accented.empty()) folded_.insert(std::move(accented));
   }
   sorted_.append_range(words_);
   sorted_.append_range(folded_);
