@@ -30,6 +30,14 @@ size_t own_bytes(const Session& session) {
          own_bytes_without_input(session);
 }
 
+// True at most once a second: a client can connect and be evicted again and again.
+bool passes_log_rate_limit(int64_t& next_log_us, int64_t now_us) {
+  constexpr int64_t kLogIntervalUs = 1'000'000;
+  if (now_us < next_log_us) return false;
+  next_log_us = now_us + kLogIntervalUs;
+  return true;
+}
+
 }  // namespace
 
 uint64_t limit_of_client_buffers(const Options& options) {
@@ -145,21 +153,27 @@ uint64_t ClientEviction::close_largest(uint64_t limit, BytesOf own_bytes_of) {
   std::ranges::stable_sort(candidates, std::greater(), [](const auto& each) { return each.first; });
   for (const auto& [bytes, session] : candidates) {
     if (total() <= limit + leaving) break;
+    log_largest_client(*session, bytes, limit);
     close(*session);
   }
   return total();
 }
 
-// Rate-limited: a client can connect and pass the limit again and again.
 void ClientEviction::log_oversized_client(const Session& session, size_t bytes) {
-  constexpr int64_t kLogIntervalUs = 1'000'000;
-  const int64_t now_us = task_.clock.monotonic_us();
-  if (now_us < next_oversized_log_us_) return;
-  next_oversized_log_us_ = now_us + kLogIntervalUs;
+  if (!passes_log_rate_limit(next_oversized_log_us_, task_.clock.monotonic_us())) return;
   task_.host.log(LogLevel::kWarning,
                  base::concat("client id=", session.id, " addr=", session.connection.address,
                               " closed: its buffers alone take ", bytes,
                               " bytes, more than maxmemory-clients"));
+}
+
+void ClientEviction::log_largest_client(const Session& session, size_t bytes, uint64_t limit) {
+  if (!passes_log_rate_limit(next_largest_log_us_, task_.clock.monotonic_us())) return;
+  task_.host.log(LogLevel::kWarning,
+                 base::concat("client id=", session.id, " addr=", session.connection.address,
+                              " closed: it has the largest buffers (", bytes,
+                              " bytes), and all clients together take more than ", limit,
+                              " bytes. See maxmemory-clients"));
 }
 
 }  // namespace kvorum::server

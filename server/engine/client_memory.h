@@ -56,11 +56,12 @@ class ClientEviction {
   uint64_t evict_down_to(uint64_t limit, BytesOf own_bytes_of);
   uint64_t close_largest(uint64_t limit, BytesOf own_bytes_of);
   void log_oversized_client(const Session& session, size_t bytes);
+  void log_largest_client(const Session& session, size_t bytes, uint64_t limit);
 
   TaskContext& task_;
   const Sessions& sessions_;
   ReplyGates& gates_;
-  int64_t next_oversized_log_us_ = 0;  // monotonic
+  int64_t next_oversized_log_us_ = 0, next_largest_log_us_ = 0;  // monotonic
 };
 
 }  // namespace kvorum::server

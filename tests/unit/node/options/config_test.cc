@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "base/text.h"
 #include "server/engine/client_memory.h"
 #include "tests/unit/node/node_fixture.h"
 
@@ -214,6 +215,28 @@ TEST_F(ConfigCommands, OversizedClientsAreLoggedWithARateLimit) {
   }
   EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:2\r\n"));
   EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("its buffers alone take")).Times(1));
+}
+
+TEST_F(ConfigCommands, TheLargestClientsAreLoggedWithARateLimit) {
+  EXPECT_EQ(run({"CONFIG", "SET", "maxmemory-clients", "1mb"}), kOk);
+  // Each client fits alone, but no two fit together.
+  execute(connect(), {"ECHO", std::string(600'000, 'x')});
+  const auto evict_larger_client = [this] {
+    Session& larger = connect();
+    execute(larger, {"ECHO", std::string(700'000, 'x')});
+    node->client_eviction().evict();
+    EXPECT_TRUE(larger.closing());
+    return testing::AllOf(StartsWith(base::concat("client id=", larger.id, " ")),
+                          HasSubstr("closed: it has the largest buffers"),
+                          HasSubstr("more than 1048576 bytes. See maxmemory-clients"));
+  };
+  const auto first_line = evict_larger_client(), second_line = evict_larger_client();
+  advance_ms(1000);
+  const auto third_line = evict_larger_client();
+  EXPECT_THAT(host.log_lines, testing::Contains(first_line));
+  EXPECT_THAT(host.log_lines, Not(testing::Contains(second_line)));
+  EXPECT_THAT(host.log_lines, testing::Contains(third_line));
+  EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:3\r\n"));
 }
 
 }  // namespace
