@@ -17,9 +17,6 @@
 
 namespace kvorum::compare {
 
-// Indexes into per-server arrays. The copy is the server that replicates from the source.
-inline constexpr size_t kSource = 0, kCopy = 1;
-
 struct Probe {
   enum class Kind : uint8_t {
     kKey,        // of the source: its type and expiry

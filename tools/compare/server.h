@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -16,6 +17,9 @@
 #include "tools/compare/options.h"
 
 namespace kvorum::compare {
+
+// Indexes into per-server arrays. The copy is the server that replicates from the source.
+inline constexpr size_t kSource = 0, kCopy = 1;
 
 using Command = std::vector<std::string>;
 using Info = std::map<std::string, std::string>;
