@@ -9,6 +9,8 @@
 #include "absl/strings/escaping.h"
 #include "base/random_numbers.h"
 #include "storage/types/suggestions/completion.h"
+#include "storage/types/suggestions/suggestion_rows.h"
+#include "storage/values/type_table.h"
 #include "tests/unit/node/scripted_fixture.h"
 
 namespace kvorum::server {
@@ -189,6 +191,17 @@ TEST_F(SuggestionCommands, RandomDictionariesAgreeWithAModel) {
       ASSERT_EQ(found, model_completions(weights, query)) << key << " " << prefix << " " << i;
     }
   }
+}
+
+TEST(SuggestionsType, AnEmptyDictionaryIsDescribedAsHavingNoSuggestions) {
+  const auto describe = [](std::string_view value) {
+    constexpr storage::ValueType kType = storage::ValueType::kSuggestions;
+    return storage::methods_of(kType).describe({.type = kType, .key = "k", .value = value});
+  };
+  EXPECT_EQ(describe(storage::kNoSuggestions), "no suggestions");
+  std::string rows;
+  storage::append_suggestion_row({.text = "hello", .weight = 1}, rows);
+  EXPECT_EQ(describe(rows), R"(suggest "hello")");
 }
 
 }  // namespace
