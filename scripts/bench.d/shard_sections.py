@@ -37,12 +37,18 @@ def form_redis_cluster(servers: list[Server], durability: str) -> None:
         time.sleep(0.05)
 
 
-def form_deployment(servers: list[Server], durability: str, wrapper: Sequence[str]) -> None:
+def form_deployment(
+    servers: list[Server],
+    durability: str,
+    wrapper: Sequence[str],
+    slots_of_first: Sequence[object] = ("SLOTS", *ALL_SLOTS),
+) -> None:
+    """Without `slots_of_first` the slots are divided evenly."""
     addresses = [f"127.0.0.1:{server.port}" for server in servers]
     for server, address in zip(servers, addresses, strict=True):
         server.more_flags = f"--shard-secret bench --cluster-id bench --peers 1={address}".split()
         server.start(durability, wrapper if server is servers[0] else ())
-    ask(servers[0], "SHARD", "CREATE", addresses[0], "SLOTS", *ALL_SLOTS, *addresses[1:])
+    ask(servers[0], "SHARD", "CREATE", addresses[0], *slots_of_first, *addresses[1:])
 
 
 @contextlib.contextmanager

@@ -418,7 +418,7 @@ Placement ClusterAdapter::run_ahead(Session& session, const Command& command,
 
 Placement ClusterAdapter::forward(Session& session, const Command& command,
                                   resp::Arguments arguments) {
-  CHECK(session.proxy.client == nullptr) << "never forwarded twice";
+  CHECK(!session.proxy.is_for_other_node()) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
   // This node has to watch the same keys as the leader.

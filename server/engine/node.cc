@@ -141,7 +141,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
   apply_options();
 }
 
-Node::~Node() = default;
+// The shards end sessions of their own, which needs all other parts.
+Node::~Node() { shards_.reset(); }
 
 std::unique_ptr<DiskWriter> Node::make_disk_writer() {
   DiskWriter::Events events = {
@@ -374,8 +375,10 @@ void Node::refresh_clock() {
 void Node::end_turn() {
   // Subscribers need a new notify-keyspace-events at its place in the log, not a few records later.
   applier_->tell_option_changes(pubsub_->anyone());
-  for (LoopParticipant* each : participants_) each->end_turn();
-  cluster_interface_->end_turn();
+  do {
+    for (LoopParticipant* each : participants_) each->end_turn();
+    cluster_interface_->end_turn();
+  } while (features_.shards.has_parts_to_serve);
   indexes_->end_turn();  // while the disks and the followers work
   access_->logins().end_turn();
   log_.turn_ended();

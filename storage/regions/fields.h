@@ -1,7 +1,8 @@
-// Writes and reads the fields of what regions store and send. Any thread.
+// Writes and reads the fields of what regions and shards store and send. Any thread.
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <limits>
 #include <string>
@@ -15,6 +16,10 @@ namespace kvorum::storage {
 using RandomId = std::array<uint8_t, 16>;
 
 inline void append_hlc(Hlc hlc, std::string& out) { append_little_endian(hlc.value(), out); }
+
+inline void append_real(double real, std::string& out) {
+  append_little_endian(std::bit_cast<uint64_t>(real), out);
+}
 
 inline void append_id(const RandomId& id, std::string& out) { out.append(id.begin(), id.end()); }
 
@@ -35,6 +40,7 @@ class FieldReader {
     uint64_t value = 0;
     return take_little_endian(bytes_, value) ? Hlc{value} : fail<Hlc>();
   }
+  double real() { return std::bit_cast<double>(hlc().value()); }
   RandomId id() {
     RandomId id{};
     if (bytes_.size() < id.size()) return fail<RandomId>();

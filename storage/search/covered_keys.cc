@@ -49,7 +49,9 @@ bool CoveredKeys::passes_filter(const IndexedValue& stored) const {
     return fits ? absl::OkStatus() : absl::ResourceExhaustedError("");
   });
   OneKey key(stored);
-  return Pipeline(*filter_, key, budget, 0).advance() == Pull::kItem;
+  Pipeline pipeline(budget, /*seed_of_samples=*/0);
+  pipeline.add_plan(*filter_, key);
+  return pipeline.advance() == Pull::kItem;
 }
 
 }  // namespace kvorum::search

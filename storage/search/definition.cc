@@ -358,6 +358,15 @@ std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp) {
                       bytes);
 }
 
+std::string_view without_least_stamps(std::string_view bytes) {
+  storage::Row word;
+  for (std::string_view rest = bytes; take_row(rest, storage::RowTail::kNothing, word) &&
+                                      word.name == kLeastStampOption &&
+                                      take_row(rest, storage::RowTail::kNothing, word);)
+    bytes = rest;
+  return bytes;
+}
+
 std::string encode_alias(std::string_view index) {
   return encode_definition(std::array<std::string_view, 2>{"ALIAS", index});
 }

@@ -31,7 +31,8 @@ DocumentNumber Documents::add(std::string_view key) {
   } else {
     first_free_ = all_[number].next_free;
   }
-  all_[number] = {};
+  all_[number] = {.slot = static_cast<uint16_t>(storage::hash_slot(key))};
+  hide_unless_shown(number);
   std::string row;
   append_row({.name = key, .score = static_cast<double>(number)}, RowTail::kScore, row);
   numbers_.insert(row);
@@ -45,6 +46,7 @@ void Documents::remove(DocumentNumber number) {
   numbers_.erase(numbers_.find(all_[number].key()));
   set_extract(number, {});
   all_[number] = {.next_free = std::exchange(first_free_, number)};
+  if (hidden_.erase(number)) hidden_length_ -= length_of(number);
   indexed_.erase(number);
   if (size() != 0) return;
   all_ = PagedArray<Document>();
@@ -55,9 +57,27 @@ void Documents::remove(DocumentNumber number) {
 }
 
 void Documents::set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures) {
+  if (hidden_.has(number)) hidden_length_ = hidden_length_ - length_of(number) + figures.length;
   indexed_.add(number);
   stamps_.set(number, stamp);
   figures_.set(number, figures);
+}
+
+void Documents::show_only(const Slots* slots) {
+  if (slots == nullptr ? shown_slots_ == nullptr : shown_slots_ && *shown_slots_ == *slots) return;
+  shown_slots_ = slots == nullptr ? nullptr : std::make_unique<Slots>(*slots);
+  hidden_ = DocumentSet();
+  hidden_length_ = 0;
+  base::LongLoop loop;
+  for (DocumentNumber number = 0; slots != nullptr && number < end(); ++number, loop.step()) {
+    if (!all_[number].is_free()) hide_unless_shown(number);
+  }
+}
+
+void Documents::hide_unless_shown(DocumentNumber number) {
+  if (shown_slots_ == nullptr || shown_slots_->test(all_[number].slot)) return;
+  hidden_.add(number);
+  hidden_length_ += length_of(number);
 }
 
 void Documents::set_extract(DocumentNumber number, std::string_view extract) {

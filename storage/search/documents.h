@@ -2,12 +2,15 @@
 // extracts. It holds no pointer into the keyspace, as entries move. Belongs to the node's loop.
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 
 #include "storage/disk/types.h"
+#include "storage/keyspace/hash_slot.h"
 #include "storage/search/document_column.h"
 #include "storage/search/document_set.h"
 #include "storage/search/extract.h"
@@ -37,8 +40,11 @@ struct Document {
   uint32_t highest_frequency = 0;  // of a word
   DocumentNumber next_free = 0;    // if it is free
   uint16_t fields = 0;             // in its extract. After FT.ALTER the definition has more.
+  uint16_t slot = 0;               // of its key
   bool has_failures = false;
 };
+
+using Slots = std::bitset<storage::kHashSlots>;
 
 class Documents {
  public:
@@ -55,6 +61,13 @@ class Documents {
   void set_extract(DocumentNumber number, std::string_view extract);
   // Adds it to indexed(). `stamp`: of the key's last change.
   void set_indexed(DocumentNumber number, storage::Hlc stamp, ScoreFigures figures);
+
+  // A shard *hides* the documents of other slots than these: they are arriving, or have left. Null:
+  // it hides none.
+  void show_only(const Slots* slots);
+  [[nodiscard]] const DocumentSet& hidden() const { return hidden_; }
+  // The sum of their ScoreFigures::length.
+  [[nodiscard]] uint64_t hidden_length() const { return hidden_length_; }
 
   [[nodiscard]] const DocumentSet& indexed() const { return indexed_; }
   [[nodiscard]] storage::Hlc stamp_of(DocumentNumber number) const { return stamps_[number]; }
@@ -79,9 +92,16 @@ class Documents {
  private:
   static constexpr DocumentNumber kNone = UINT32_MAX;
 
+  void hide_unless_shown(DocumentNumber number);
+  [[nodiscard]] uint32_t length_of(DocumentNumber number) const {
+    return indexed_.has(number) ? figures_[number].length : 0;
+  }
+
   storage::Tree numbers_;  // a key's number is its score
   PagedArray<Document> all_;
-  DocumentSet indexed_;
+  DocumentSet indexed_, hidden_;
+  std::unique_ptr<const Slots> shown_slots_;  // null: all
+  uint64_t hidden_length_ = 0;
   DocumentColumn<storage::Hlc> stamps_{storage::Hlc{0}};
   DocumentColumn<ScoreFigures> figures_{ScoreFigures()};
   DocumentNumber first_free_ = kNone;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/long_work.h"
 #include "storage/search/errors.h"
 
 namespace kvorum::search {
@@ -158,6 +159,18 @@ std::string_view Index::next_listed_key() {
   for (; !has_unread_fields(documents_[next_listed_]); ++next_listed_)
     CHECK(next_listed_ + 1 < documents_.end());
   return documents_[next_listed_].key();
+}
+
+uint32_t Index::count_shown(const PostingList& postings, uint32_t enough) const {
+  const DocumentSet& hidden = documents_.hidden();
+  if (hidden.size() == 0) return postings.size();
+  uint32_t shown = 0;
+  base::LongLoop loop;
+  for (PostingList::Cursor cursor(postings, 0); !cursor.at_end() && shown < enough;
+       cursor.skip(cursor.run().size()), loop.step(16)) {
+    for (const Posting& posting : cursor.run()) shown += hidden.has(posting.document) ? 0 : 1;
+  }
+  return shown;
 }
 
 uint64_t Index::row_count() const {

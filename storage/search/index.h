@@ -52,6 +52,15 @@ class Index {
   // Valid until that key is updated. REQUIRES: listed() > 0.
   [[nodiscard]] std::string_view next_listed_key();
 
+  // See Documents::show_only().
+  void show_only(const Slots* slots) { documents_.show_only(slots); }
+  // These three leave the hidden documents out.
+  [[nodiscard]] size_t shown_size() const { return size() - documents_.hidden().size(); }
+  [[nodiscard]] uint64_t shown_length() const { return total_length_ - documents_.hidden_length(); }
+  // It may stop counting at `enough`.
+  [[nodiscard]] uint32_t count_shown(const PostingList& postings,
+                                     uint32_t enough = UINT32_MAX) const;
+
   [[nodiscard]] IndexReader::List& readers() { return readers_; }
   // Call it before the keyspace changes or loses an entry with one of the prefixes.
   void value_changes(const storage::Entry& entry);

@@ -157,8 +157,10 @@ std::unique_ptr<Matcher> make_leaf_matcher(const Query& query, QueryContext& con
   using enum Query::Kind;
   const bool can_match =
       context.budget.spend() && (query.field == nullptr || !query.field->no_index);
-  const Query::Kind kind =
-      has_too_many_completions(query, context.index) ? kEverything : query.kind;
+  const bool matches_all = query.origin == Query::Origin::kExpansion &&
+                           context.overall(Counts::Of::kTooManyCompletions,
+                                           has_too_many_completions(query, context.index)) != 0;
+  const Query::Kind kind = matches_all ? kEverything : query.kind;
   switch (can_match ? kind : kNothing) {
     case kWord:
     case kTag:

@@ -41,10 +41,15 @@ class CompositeMatcher : public Matcher {
 class Intersection final : public CompositeMatcher {
  public:
   Intersection(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
-    for (const auto& child : children_) rarest_first_.emplace_back(child->estimate(), child.get());
-    std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
+    for (const auto& child : children_) {
+      rarest_first_.push_back(child.get());
+      estimate_ = std::min(estimate_, child->estimate());
+    }
+    std::ranges::stable_sort(rarest_first_, {}, &Matcher::overall_estimate);
+    overall_estimate = rarest_first_.front()->overall_estimate;
     // As in Redis, where the rarest word is next to the second rarest.
-    if (!query.nearness.in_order) std::ranges::stable_sort(word_parts_, {}, &Matcher::estimate);
+    if (!query.nearness.in_order)
+      std::ranges::stable_sort(word_parts_, {}, &Matcher::overall_estimate);
     if (query.nearness.in_order && query.nearness.slop == 0) require_adjacent_words();
     marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
     has_only_cheap_parts_ = std::ranges::all_of(query.children, [](const Query& child) {
@@ -52,7 +57,7 @@ class Intersection final : public CompositeMatcher {
     });
   }
 
-  uint64_t estimate() const override { return rarest_first_.front().first; }
+  uint64_t estimate() const override { return estimate_; }
   uint64_t effort() const override { return marker_->effort(); }
   bool mark(DocumentSet& candidates) override { return marker_->mark(candidates); }
   void keep_matches(DocumentPage& documents, PageScores* scores) override {
@@ -71,8 +76,6 @@ class Intersection final : public CompositeMatcher {
   }
 
  private:
-  using Ranked = std::pair<uint64_t, Matcher*>;
-
   void require_adjacent_words() {
     for (size_t i = 1; i < children_.size(); ++i) {
       if (children_[i - 1]->has_position() && children_[i]->has_position())
@@ -84,7 +87,7 @@ class Intersection final : public CompositeMatcher {
     // With few candidates the marker has marked just its own matches, and would drop the fewest.
     const bool marker_comes_last =
         documents.size() * context_.index.size() <= 2 * marker_->estimate() * DocumentPage::kSize;
-    for (const auto& [estimate, part] : rarest_first_) {
+    for (Matcher* const part : rarest_first_) {
       if (!documents.empty() && !(marker_comes_last && part == marker_))
         part->keep_matches(documents, nullptr);
     }
@@ -93,16 +96,17 @@ class Intersection final : public CompositeMatcher {
 
   // The order of the sum is the same at all nodes, as it goes by counts.
   void score_by_parts(DocumentPage& documents, PageScores& scores) {
-    rarest_first_.front().second->keep_matches(documents, &scores);
+    rarest_first_.front()->keep_matches(documents, &scores);
     const ScoreBuffers::Borrowed more(context_.buffers, /*is_needed=*/true);
     for (size_t i = 1; i < rarest_first_.size() && !documents.empty(); ++i) {
-      rarest_first_[i].second->keep_matches(documents, more.get());
+      rarest_first_[i]->keep_matches(documents, more.get());
       add_scores(documents, &scores, more.get());
     }
   }
 
   bool has_only_cheap_parts_;
-  std::vector<Ranked> rarest_first_;
+  uint64_t estimate_ = UINT64_MAX;
+  std::vector<Matcher*> rarest_first_;
   Matcher* marker_;
   std::unique_ptr<WordPositions> positions_;
 };
@@ -112,6 +116,7 @@ class Union final : public CompositeMatcher {
   Union(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
     for (const auto& child : children_) {
       estimate_ += child->estimate();
+      overall_estimate += child->overall_estimate;
       effort_ += child->effort();
     }
   }
@@ -144,7 +149,9 @@ class Union final : public CompositeMatcher {
 // kNot and kOptional, which both begin with all documents.
 class NotOrOptional final : public CompositeMatcher {
  public:
-  using CompositeMatcher::CompositeMatcher;
+  NotOrOptional(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
+    overall_estimate = context.scorer.documents();
+  }
 
   uint64_t estimate() const override { return context_.index.size(); }
   bool mark(DocumentSet& candidates) override {
@@ -175,8 +182,12 @@ std::unique_ptr<Matcher> make_matcher_of_kind(const Query& query, QueryContext& 
     case Query::Kind::kOptional:
       return std::make_unique<NotOrOptional>(query, context);
     default:
-      return make_leaf_matcher(query, context);
+      break;
   }
+  ++context.leaves;
+  std::unique_ptr<Matcher> leaf = make_leaf_matcher(query, context);
+  leaf->overall_estimate = context.overall(Counts::Of::kEstimate, leaf->estimate());
+  return leaf;
 }
 
 }  // namespace

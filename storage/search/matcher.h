@@ -31,14 +31,20 @@ struct WordInFields {
 };
 
 struct QueryContext {
+  // Counts::overall(), for the leaf whose matcher is being made.
+  uint64_t overall(Counts::Of what, uint64_t own) const {
+    return counts == nullptr ? own : counts->overall(what, base::concat(leaves), own);
+  }
+
   const Index& index;
   const Language language;  // of the query
   QueryBudget& budget;
   const Scorer scorer;
   Expansions* expansions = nullptr;  // null once the matchers are made
   Profile* profile = nullptr;        // null unless it is FT.PROFILE
+  Counts* counts = nullptr;          // null without shards
   ScoreBuffers buffers = {};
-  size_t expanded_terms = 0;
+  size_t expanded_terms = 0, leaves = 0;
 };
 
 class Matcher {
@@ -67,6 +73,9 @@ class Matcher {
   [[nodiscard]] virtual std::bitset<256> hints_that_allow_it() const { return {}; }
   // Of an intersection or union: its parts that look for words. Scores depend on this order.
   [[nodiscard]] virtual std::span<const Matcher* const> word_parts() const { return {}; }
+
+  // The estimate() of one index with the keys of all shards. What affects scores is ordered by it.
+  uint64_t overall_estimate = 0;
 };
 using Matchers = std::vector<std::unique_ptr<Matcher>>;
 

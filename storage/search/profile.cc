@@ -9,7 +9,9 @@ class MeasuredMatcher final : public Matcher {
  public:
   MeasuredMatcher(std::unique_ptr<Matcher> inner, Profile::Part& figures,
                   const std::function<int64_t()>& stopwatch_us)
-      : inner_(std::move(inner)), figures_(figures), stopwatch_us_(stopwatch_us) {}
+      : inner_(std::move(inner)), figures_(figures), stopwatch_us_(stopwatch_us) {
+    overall_estimate = inner_->overall_estimate;
+  }
 
   bool mark(DocumentSet& candidates) override {
     const int64_t begin_us = stopwatch_us_();

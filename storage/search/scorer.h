@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdint>
 
+#include "storage/search/counts.h"
 #include "storage/search/index.h"
 #include "storage/search/page_scores.h"
 #include "storage/search/scoring.h"
@@ -14,12 +15,15 @@ namespace kvorum::search {
 
 class Scorer {
  public:
-  Scorer(Scoring scoring, const Index& index)
+  // `counts`: null without shards.
+  Scorer(Scoring scoring, const Index& index, Counts* counts = nullptr)
       : scoring_(scoring),
         documents_(index.documents()),
-        count_(static_cast<double>(index.size())),
-        mean_length_(static_cast<double>(index.total_length()) / std::max(count_, 1.0)) {}
+        count_(overall(counts, Counts::Of::kDocuments, index.shown_size())),
+        mean_length_(overall(counts, Counts::Of::kLength, index.shown_length()) /
+                     std::max(count_, 1.0)) {}
 
+  [[nodiscard]] uint64_t documents() const { return static_cast<uint64_t>(count_); }
   // The factor of a word that so many documents have: its idf.
   [[nodiscard]] double rarity(uint64_t documents) const {
     const double having = std::min(static_cast<double>(documents), count_);
@@ -54,6 +58,9 @@ class Scorer {
  private:
   using enum Scoring;
 
+  static double overall(Counts* counts, Counts::Of what, uint64_t own) {
+    return static_cast<double>(counts == nullptr ? own : counts->overall(what, {}, own));
+  }
   double by_formula(DocumentNumber number, double sum) const {
     const ScoreFigures document = documents_.figures_of(number);
     const auto per = [&](uint32_t words) { return words == 0 ? 0 : sum * document.score / words; };

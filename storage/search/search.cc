@@ -17,6 +17,18 @@ namespace {
 // KNN has the first of the distances.
 constexpr Order kNearestFirst = {.by = Order::By::kDistance};
 
+QueryContext context_for(const QueryRequest& request, const SearchBasis& basis, Counts* counts) {
+  return {basis.index,
+          request.language,
+          basis.budget,
+          Scorer(request.scoring, basis.index, counts),
+          basis.expansions,
+          basis.profile,
+          counts};
+}
+
+}  // namespace
+
 Order order_of(const Selection& selection, const QueryRequest& request) {
   using enum Order::By;
   if (selection.sort_distance.has_value())
@@ -27,31 +39,40 @@ Order order_of(const Selection& selection, const QueryRequest& request) {
   return request.nearest != nullptr ? kNearestFirst : Order{selection.by_score ? kScore : kAge};
 }
 
-}  // namespace
+bool needs_scores(const Selection& selection, const QueryRequest& request) {
+  return selection.count != 0 &&
+         (selection.with_scores || order_of(selection, request).by == Order::By::kScore);
+}
 
-Search::Search(const QueryRequest& request, const Selection& selection, Index& index,
-               const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions,
-               Profile* profile)
-    : IndexReader(budget),
+Counts count_for_scores(const QueryRequest& request, const SearchBasis& basis) {
+  Counts counts;
+  QueryContext context = context_for(request, basis, &counts);
+  std::ignore = make_matcher(request.query, context);
+  return counts;
+}
+
+Search::Search(const QueryRequest& request, const Selection& selection, const SearchBasis& basis)
+    : IndexReader(basis.budget),
       request_(request),
       selection_(selection),
       order_(order_of(selection, request)),
-      index_(index),
-      values_(index.documents(), keyspace),
-      context_{index,      request.language, budget, Scorer(request.scoring, index),
-               expansions, profile},
+      has_scores_(needs_scores(selection, request)),
+      index_(basis.index),
+      values_(index_.documents(), basis.keyspace),
+      context_(context_for(request, basis, has_scores_ ? basis.counts : nullptr)),
       matcher_(make_matcher(request.query, context_)),
       contenders_(order_, selection.sort_field, context_),
       nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
-               budget),
-      ranking_(order_, selection.offset + selection.count, values_, budget) {
+               budget_),
+      ranking_(order_, selection.offset + selection.count, values_, budget_) {
   context_.expansions = nullptr;
-  start_reading(index.readers());
+  start_reading(basis.index.readers());
+  judged_.add_all(index_.documents().hidden());
   if (selection_.alike_in.has_value() && request.nearest == nullptr)
-    alike_.emplace(*selection_.alike_in, index.documents(), values_, budget);
+    alike_.emplace(*selection_.alike_in, index_.documents(), values_, budget_);
   if (request.nearest == nullptr) return;
-  if (profile != nullptr) profile->note_nearest(*request.nearest);
-  const VectorColumn& column = index.vectors(*request.nearest->field);
+  if (basis.profile != nullptr) basis.profile->note_nearest(*request.nearest);
+  const VectorColumn& column = index_.vectors(*request.nearest->field);
   vectors_ = &column.store();
   if (!GraphWalk::is_worth_it(column, *request.nearest, matcher_->estimate())) return;
   walk_.emplace(column, *request.nearest, matcher_->estimate());
@@ -192,9 +213,7 @@ size_t Search::judge(DocumentNumber candidate) {
 }
 
 size_t Search::judge(DocumentPage& candidates) {
-  const bool needs_scores =
-      selection_.count != 0 && (selection_.with_scores || order_.by == Order::By::kScore);
-  const ScoreBuffers::Borrowed scores(context_.buffers, needs_scores);
+  const ScoreBuffers::Borrowed scores(context_.buffers, has_scores_);
   matcher_->keep_matches(candidates, scores.get());
   const size_t count = candidates.size();
   if (!budget_.spend(2 * count)) return 0;

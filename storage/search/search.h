@@ -36,14 +36,26 @@ struct Selection {
   std::optional<std::vector<ComparedField>> alike_in = {};
 };
 
+[[nodiscard]] Order order_of(const Selection& selection, const QueryRequest& request);
+[[nodiscard]] bool needs_scores(const Selection& selection, const QueryRequest& request);
+
+// What a search works with. All of it outlives the search, but for the index and the expansions.
+struct SearchBasis {
+  Index& index;  // if it goes first, the budget gets an error
+  const storage::Keyspace& keyspace;
+  QueryBudget& budget;
+  Expansions* expansions = nullptr;  // patterns that it lacks are expanded at once
+  Profile* profile = nullptr;
+  Counts* counts = nullptr;  // the sums of all shards
+};
+
+// This shard's numbers for the scores of the query. An error goes to the budget.
+[[nodiscard]] Counts count_for_scores(const QueryRequest& request, const SearchBasis& basis);
+
 class Search final : public MatchStream, IndexReader {
  public:
-  // The request, the budget and the profile outlive it. If the index goes first, the budget gets an
-  // error. Patterns that `expansions` lacks are expanded at once.
-  // REQUIRES: the index is ready, and up to date with the keyspace.
-  Search(const QueryRequest& request, const Selection& selection, Index& index,
-         const storage::Keyspace& keyspace, QueryBudget& budget, Expansions* expansions = nullptr,
-         Profile* profile = nullptr);
+  // The request outlives it. REQUIRES: the index is ready, and up to date with the keyspace.
+  Search(const QueryRequest& request, const Selection& selection, const SearchBasis& basis);
 
   // For a key that the index shows with another value than the keyspace has.
   void use_value(const storage::Entry& entry);
@@ -53,6 +65,10 @@ class Search final : public MatchStream, IndexReader {
   uint64_t total() const override { return total_; }
   // Of match().
   [[nodiscard]] const Result& result() const { return *current_; }
+  [[nodiscard]] const Order& order() const { return order_; }
+  [[nodiscard]] bool has_scores() const { return has_scores_; }
+  // By which Match::score is divided with BM25STD.NORM. REQUIRES: as total().
+  [[nodiscard]] double best_score() const { return best_score_; }
 
   // Frees a little. True: there is more. Nothing else may be done with it afterwards.
   bool release();
@@ -88,6 +104,7 @@ class Search final : public MatchStream, IndexReader {
   const QueryRequest& request_;
   const Selection selection_;
   const Order order_;
+  const bool has_scores_;
   const Index& index_;
   KeptValues values_;
   QueryContext context_;
@@ -102,7 +119,7 @@ class Search final : public MatchStream, IndexReader {
   DocumentSet candidates_;  // that are still to be judged
   DocumentNumber next_candidate_ = 0;
   size_t portion_size_ = 64;
-  DocumentSet judged_;  // before the marking was done
+  DocumentSet judged_;  // before the marking was done, and the hidden ones
   DocumentSet ranked_;  // those of the two rankings, and current_
   Contenders contenders_;
   Ranking nearest_, ranking_;

@@ -22,6 +22,7 @@ bool is_correction_in(const Index& index, WordInFields word, QueryBudget& budget
   for (PostingList::Cursor cursor(index.words().postings(word.term), 0);
        !cursor.at_end() && budget.spend(); cursor.skip(1)) {
     const Posting posting = cursor.run().front();
+    if (index.documents().hidden().has(posting.document)) continue;
     TextFields own = unsigned{posting.fields};
     if (!posting.has_occurrences()) {
       const TermCell words = index.documents()[posting.document].words();
@@ -35,9 +36,27 @@ bool is_correction_in(const Index& index, WordInFields word, QueryBudget& budget
 
 }  // namespace
 
-SpellCheck::SpellCheck(const SpellingRequest& request, const Index& index,
-                       const WordLists& dictionaries, uint64_t hash_seed, QueryBudget& budget,
-                       Expansions* expansions)
+std::vector<UnknownWord> find_near_words(const SpellingRequest& request, const Index& index,
+                                         QueryBudget& budget, Expansions* expansions) {
+  std::vector<UnknownWord> all;
+  QueryContext context{index, {}, budget, Scorer({}, index), expansions};
+  for (const Query& query : request.unknown.query.children) {
+    UnknownWord& unknown = all.emplace_back(query.terms.front().text);
+    std::vector<WordInFields> near;
+    make_matcher(query, context)->list_words(near);
+    for (const auto& [fields, term] : near) {
+      const std::string_view word = index.words().text_of(term);
+      if (!budget.may_allocate(128 + word.size())) return all;
+      unknown.near.emplace(word,
+                           UnknownWord::Near{index.count_shown(index.words().postings(term)),
+                                             is_correction_in(index, {fields, term}, budget)});
+    }
+  }
+  return all;
+}
+
+SpellCheck::SpellCheck(const SpellingRequest& request, const WordLists& dictionaries,
+                       uint64_t hash_seed, QueryBudget& budget)
     : request_(request), budget_(budget) {
   for (const auto* names : {&request.included, &request.excluded}) {
     for (const std::string& name : *names) {
@@ -49,23 +68,17 @@ SpellCheck::SpellCheck(const SpellingRequest& request, const Index& index,
     }
   }
   dictionaries_ = WordLists(copy_.get(), hash_seed);
-  QueryContext context{index, {}, budget, Scorer({}, index), expansions};
-  for (const Query& query : request.unknown.query.children) {
-    const TermPattern& fuzzy = query.terms.front();
-    std::string folded = Dictionary::folded_form(fuzzy.text);
-    if (!budget.status().ok() || is_excluded(folded)) continue;
-    Unknown& unknown = unknown_.emplace_back(
-        fuzzy.text, TermPattern{fuzzy.kind, std::move(folded), fuzzy.distance});
-    std::vector<WordInFields> near;
-    make_matcher(query, context)->list_words(near);
-    for (const auto& [fields, term] : near) {
-      const std::string_view word = index.words().text_of(term);
-      if (!budget.may_allocate(128 + word.size()) ||
-          !is_correction_in(index, {fields, term}, budget))
-        continue;
+}
+
+void SpellCheck::add(const UnknownWord& word, uint64_t documents) {
+  std::string folded = Dictionary::folded_form(word.word);
+  if (!budget_.status().ok() || is_excluded(folded)) return;
+  Unknown& unknown = unknown_.emplace_back(
+      word.word, TermPattern{TermPattern::Kind::kFuzzy, std::move(folded), request_.distance});
+  for (const auto& [text, near] : word.near) {
+    if (near.is_correction && budget_.may_allocate(128 + text.size()))
       unknown.corrections.emplace(
-          word, index.words().postings(term).size() / static_cast<double>(index.size()));
-    }
+          text, static_cast<double>(near.documents) / static_cast<double>(documents));
   }
 }
 

@@ -1,4 +1,4 @@
-// One run of FT.SPELLCHECK. It takes what it needs of the index at its start, and then searches a
+// One run of FT.SPELLCHECK. It gets what it needs of the index first, and then searches a
 // copy of the dictionaries, in which it can pause. Belongs to the node's loop.
 #pragma once
 
@@ -20,6 +20,22 @@
 
 namespace kvorum::search {
 
+// A word of the query that the index lacks.
+struct UnknownWord {
+  struct Near {
+    uint64_t documents = 0;
+    bool is_correction = false;  // a field in which the query looks has it
+  };
+
+  std::string word;
+  std::map<std::string, Near, std::less<>> near = {};  // the words of the index
+};
+
+// In the order of the request. Fuzzy words that `expansions` lacks are expanded at once.
+[[nodiscard]] std::vector<UnknownWord> find_near_words(const SpellingRequest& request,
+                                                       const Index& index, QueryBudget& budget,
+                                                       Expansions* expansions = nullptr);
+
 class SpellCheck {
  public:
   struct Correction {
@@ -30,10 +46,12 @@ class SpellCheck {
   using Visit = absl::FunctionRef<void(std::string_view unknown, std::span<const Correction>)>;
 
   // The request and the budget outlive it. A dictionary that does not exist is an error in the
-  // budget. Fuzzy words that `expansions` lacks are expanded at once.
-  SpellCheck(const SpellingRequest& request, const Index& index, const WordLists& dictionaries,
-             uint64_t hash_seed, QueryBudget& budget, Expansions* expansions = nullptr);
+  // budget.
+  SpellCheck(const SpellingRequest& request, const WordLists& dictionaries, uint64_t hash_seed,
+             QueryBudget& budget);
 
+  // `documents`: of the index.
+  void add(const UnknownWord& word, uint64_t documents);
   // Visits the next unknown words. False: it has paused.
   bool proceed(Visit visit);
   // Frees a little. True: there is more. Nothing else may be done with it afterwards.
@@ -41,7 +59,7 @@ class SpellCheck {
 
  private:
   struct Unknown {
-    std::string_view word;
+    std::string word;
     TermPattern folded;                                           // for the dictionaries
     std::map<std::string, double, std::less<>> corrections = {};  // with their scores
   };

@@ -52,7 +52,9 @@ void UnknownWords::add_those_of(const Query& query) {
   if (query.kind != Query::Kind::kWord) return;
   const TermPattern& word = query.terms.front();
   if (word.is_expanded() || word.text.empty() || word.text.size() > kMaxPatternBytes) return;
-  if (!index_.words().find(word.text).has_value()) add(word.text, query.text_fields);
+  const std::optional<TermNumber> term = index_.words().find(word.text);
+  if (!term.has_value() || index_.count_shown(index_.words().postings(*term), /*enough=*/1) == 0)
+    add(word.text, query.text_fields);
 }
 
 void read_dictionary(ArgumentReader& in, SpellingRequest& request) {
@@ -73,7 +75,7 @@ absl::StatusOr<SpellingRequest> parse_spelling(Arguments arguments, const Index&
   ArgumentReader in(arguments);
   QueryRequestReader reader(in, index.definition(), defaults);
   SpellingRequest request;
-  int distance = 1;
+  int& distance = request.distance;
   for (base::LongLoop loop; in.left() > 0; loop.step()) {
     if (in.accept("DISTANCE")) {
       if (in.left() == 0) in.fail("DISTANCE arg is given but no DISTANCE comes after");

@@ -15,6 +15,7 @@ struct SpellingRequest {
   // Its query is a union with one fuzzy word for each unknown word, in their order.
   QueryRequest unknown;
   std::vector<std::string> included, excluded;  // dictionaries
+  int distance = 1;
 };
 
 // `arguments`: the query, and the options after it.

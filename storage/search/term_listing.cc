@@ -6,12 +6,22 @@
 
 namespace kvorum::search {
 
+TermListing::TermListing(Index& index, const TermColumn& column, QueryBudget& budget)
+    : IndexReader(budget), column_(column) {
+  start_reading(index.readers());
+  if (index.documents().hidden().size() == 0) return;
+  column.visit_from({}, [&](std::string_view, TermNumber term) {
+    if (index.count_shown(column.postings(term), /*enough=*/1) == 0) left_out_.add(term);
+    return budget.spend(kStepsPerLookup);
+  });
+}
+
 void TermListing::term_added(const TermColumn& column, TermNumber term) {
-  if (&column == &column_) added_.add(term);
+  if (&column == &column_) left_out_.add(term);
 }
 
 void TermListing::term_goes(const TermColumn& column, TermNumber term) {
-  if (&column != &column_ || added_.has(term)) return;
+  if (&column != &column_ || left_out_.has(term)) return;
   const std::string_view text = column.text_of(term);
   if (text >= next_ && budget_.may_allocate(sizeof(std::string) + text.size())) gone_.emplace(text);
 }
@@ -33,7 +43,7 @@ bool TermListing::proceed(VisitText visit) {
   bool goes_on = true;
   column_.visit_from(std::string(next_), [&](std::string_view term, TermNumber number) {
     goes_on = visit_gone_before(term) && may_reach(term);
-    if (goes_on && budget_.spend() && !added_.has(number)) visit(term);
+    if (goes_on && budget_.spend() && !left_out_.has(number)) visit(term);
     return goes_on;
   });
   if (!goes_on || !visit_gone_before(std::nullopt)) return false;

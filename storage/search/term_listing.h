@@ -14,10 +14,7 @@ namespace kvorum::search {
 class TermListing final : IndexReader {
  public:
   // REQUIRES: the column is one of the index.
-  TermListing(Index& index, const TermColumn& column, QueryBudget& budget)
-      : IndexReader(budget), column_(column) {
-    start_reading(index.readers());
-  }
+  TermListing(Index& index, const TermColumn& column, QueryBudget& budget);
 
   // Visits the next terms, and leaves it to `visit` to spend the budget. False: it has paused.
   bool proceed(VisitText visit);
@@ -29,8 +26,8 @@ class TermListing final : IndexReader {
   void term_goes(const TermColumn& column, TermNumber term) override;
 
   const TermColumn& column_;
-  std::string next_;  // the terms before it have been visited
-  TermSet added_;
+  std::string next_;                   // the terms before it have been visited
+  TermSet left_out_;                   // added since the start, or only in hidden documents
   absl::btree_set<std::string> gone_;  // that are still to be visited
 };
 

@@ -67,6 +67,7 @@ class TermMatcher final : public Matcher {
   };
 
   bool add_to_last_group(TermNumber number);
+  void use_overall_counts(std::span<Term> terms);
   void add_exact(std::string_view text);
   void add_expanded_terms();
   void add_forms(const std::string& word, TextFields fields);
@@ -103,7 +104,8 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
   for (const TermPattern& pattern : query.terms) {
     if (!pattern.is_expanded()) add_exact(pattern.text);
   }
-  if (query.origin == Query::Origin::kExpansion) groups_.front().documents = postings_;
+  if (query.origin == Query::Origin::kExpansion)
+    groups_.front().documents = context.overall(Counts::Of::kExpansion, postings_);
   if (is_of_words() && query.terms.front().kind == TermPattern::Kind::kStemmed) {
     add_forms(query.terms.front().text,
               query.text_fields & context.index.definition().stemmed_fields);
@@ -112,11 +114,25 @@ TermMatcher::TermMatcher(const Query& query, QueryContext& context)
   for (Group& group : groups_) {
     if (!std::ranges::is_sorted(group.terms, {}, &Term::number))
       std::ranges::sort(group.terms, {}, &Term::number);
+    if (context.counts != nullptr && is_of_words() && group.documents == 0)
+      use_overall_counts(group.terms);
+  }
+}
+
+void TermMatcher::use_overall_counts(std::span<Term> terms) {
+  for (Term& term : terms) {
+    const std::string_view word = column_.text_of(term.number);
+    if (!context_.budget.may_allocate(128 + word.size())) return;
+    term.factor = query_.weight * context_.scorer.rarity(context_.counts->overall(
+                                      Counts::Of::kWord, word, term.documents));
   }
 }
 
 bool TermMatcher::add_to_last_group(TermNumber number) {
-  const uint32_t documents = column_.postings(number).size();
+  const PostingList& postings = column_.postings(number);
+  const bool is_counted =
+      context_.counts != nullptr && !context_.counts->has_sums() && is_of_words();
+  const uint32_t documents = is_counted ? context_.index.count_shown(postings) : postings.size();
   groups_.back().terms.push_back({number, documents});
   postings_ += documents;
   return context_.budget.spend(kTreeSteps);
@@ -182,14 +198,17 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
       groups_.push_back({.fields = fields, .language = of_group});
     return add_to_last_group(number);
   });
-  for (Group& group : std::span(groups_).subspan(first_group)) group.documents = postings_ - before;
+  const uint64_t documents = context_.overall(Counts::Of::kForms, postings_ - before);
+  for (Group& group : std::span(groups_).subspan(first_group)) group.documents = documents;
 }
 
 // A word keeps a stem when the last document of that language loses it. Counting such a word would
 // make scores depend on the node's history.
 bool TermMatcher::is_used_in(Language language, TermNumber word) const {
   for (PostingList::Cursor cursor(column_.postings(word), 0); !cursor.at_end(); cursor.skip(1)) {
-    if (context_.index.language_of(cursor.document()) == language) return true;
+    if (context_.index.language_of(cursor.document()) == language &&
+        !context_.index.documents().hidden().has(cursor.document()))
+      return true;
     if (!context_.budget.spend()) break;
   }
   return false;

@@ -20,7 +20,7 @@
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/explanation.h"
 #include "storage/search/highlight/highlighter.h"
-#include "storage/search/hybrid/fused_matches.h"
+#include "storage/search/hybrid/fusion.h"
 #include "storage/search/request.h"
 #include "storage/search/search.h"
 #include "storage/search/spell_check.h"
@@ -78,7 +78,7 @@ void check_fuzzed_query(Arguments arguments, Index& index, const storage::Keyspa
   if (!request.ok()) return;
   CHECK(explain(*request, index.definition()).value_or("\n").ends_with('\n'));
   QueryBudget budget(short_patience());
-  Search search(*request, request->selection, index, keyspace, budget);
+  Search search(*request, request->selection, {index, keyspace, budget});
   std::optional<highlight::Highlighter> highlighter;
   if (request->highlighting.has_value()) highlighter.emplace(*request, index, budget);
   std::set<std::string_view> keys;
@@ -93,10 +93,12 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
   const absl::StatusOr<AggregatePlan> plan = parse_aggregate(arguments, index.definition());
   if (!plan.ok()) return;
   QueryBudget budget(short_patience());
-  Search search(plan->request, selection_for(*plan), index, keyspace, budget);
-  Pipeline pipeline(*plan, search, budget, 1);
+  Search search(plan->request, selection_for(*plan), {index, keyspace, budget});
+  Pipeline pipeline(budget, 1);
+  pipeline.add_plan(*plan, search);
   while (pipeline.advance() == Pull::kItem)
-    pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });
+    pipeline.visit_row(plan->steps,
+                       [](std::string_view, const Value& value) { CHECK(!value.is_missing()); });
 }
 
 void run_fuzzed_hybrid(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
@@ -105,20 +107,25 @@ void run_fuzzed_hybrid(Arguments arguments, Index& index, const storage::Keyspac
   const absl::StatusOr<HybridPlan> plan = parse_hybrid(all, index.definition(), {});
   if (!plan.ok()) return;
   QueryBudget budget(short_patience());
-  FusedMatches matches(*plan, index, keyspace, budget);
-  Pipeline pipeline(plan->rows, matches, budget, 1);
-  while (pipeline.advance() == Pull::kItem) CHECK(matches.total() <= index.size());
+  Search text(plan->text, text_selection_for(*plan), {index, keyspace, budget});
+  Search vector(plan->vector, vector_selection_for(*plan), {index, keyspace, budget});
+  Pipeline pipeline(budget, 1);
+  add_sides(*plan, text, vector, pipeline);
+  add_fusion_and_steps(*plan, pipeline);
+  while (pipeline.advance() == Pull::kItem) CHECK(text.total() <= index.size());
 }
 
 void run_fuzzed_spell_check(Arguments arguments, const Index& index) {
   const absl::StatusOr<SpellingRequest> request = parse_spelling(arguments, index);
   if (!request.ok()) return;
   QueryBudget budget(short_patience());
-  SpellCheck(*request, index, {}, 1, budget)
-      .proceed([&](std::string_view, std::span<const SpellCheck::Correction> corrections) {
-        for (const auto& [word, score] : corrections)
-          CHECK(index.words().find(word).has_value() && score > 0 && score <= 1);
-      });
+  SpellCheck check(*request, {}, 1, budget);
+  for (const UnknownWord& word : find_near_words(*request, index, budget))
+    check.add(word, index.size());
+  check.proceed([&](std::string_view, std::span<const SpellCheck::Correction> corrections) {
+    for (const auto& [word, score] : corrections)
+      CHECK(index.words().find(word).has_value() && score > 0 && score <= 1);
+  });
 }
 
 // No text is an error in a search box.

@@ -77,6 +77,7 @@ ARROWS = {
         "storage/disk/",
         "storage/json/",
         "storage/keyspace/",
+        "storage/regions/fields.h",
         "storage/search/",
         "storage/values/",
     ],
@@ -106,7 +107,7 @@ ARROWS = {
     "server/cluster/": ENGINE + ["server/cluster/"],
     "server/links/": LINKS,
     **rooms("server/regions/", REGION_ROOMS, LINKS),
-    **rooms("server/shards/", "state exchange moves leader core commands", LINKS),
+    **rooms("server/shards/", "state exchange moves search leader core commands", LINKS),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     "server/archive/": ENGINE + ["server/archive/"],
     # Of the cluster only its own commands, for their rows, the history of edits, and what puts a

@@ -8,6 +8,7 @@ namespace kvorum::server {
 
 void Forwarding::wait_elsewhere(Session& session, Blocked wait, bool silent) {
   if (session.proxy.client != nullptr) return session.proxy.client->give_back_wait();
+  if (session.proxy.part != nullptr) return;  // the asking shard turns to the next leader
   CHECK_EQ(session.forwarding.commands, 0u) << "a command has waited here beside forwarded ones";
   forwarder_.take_wait(session, std::move(wait), silent);
 }

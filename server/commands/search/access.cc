@@ -6,6 +6,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/gathering.h"
 #include "server/engine/dispatch/index_rights.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
@@ -28,7 +29,7 @@ std::vector<std::string> due_keys_of(CommandContext& context, const search::Inde
     loop.step(4);
     const storage::Entry* entry = context.keys.keyspace().find(storage::kIndexedDatabase, key);
     if (entry == nullptr || !context.keys.expiry().anything_due(*entry)) return entry == nullptr;
-    keys.emplace_back(key);
+    if (!context.node.shard_status().hides(storage::kIndexedDatabase, key)) keys.emplace_back(key);
     return true;
   });
   return keys;
@@ -45,6 +46,28 @@ NamedIndex* find_readable_index(CommandContext& context) {
 
 }  // namespace
 
+SearchRole role_in_search(const CommandContext& context) {
+  if (context.session.proxy.part != nullptr) return SearchRole::kPart;
+  return merges_parts(context.node, context.session) ? SearchRole::kMerge : SearchRole::kWhole;
+}
+
+bool check_may_wait_for_shards(CommandContext& context) {
+  return !context.session.inside.any() ||
+         fail_with(context,
+                   base::concat("ERR With several shards, ", base::upper(context.command.name),
+                                " cannot run in a script or transaction"));
+}
+
+bool check_parts(CommandContext& context) {
+  if (role_in_search(context) != SearchRole::kMerge) return true;
+  if (!check_may_wait_for_shards(context)) return false;
+  const GatheredParts* const parts = context.session.reads.parts.get();
+  if (parts == nullptr)
+    return fail_with(context, "CLUSTERDOWN This shard has no leader that could ask the others");
+  const absl::Status status = parts->status();
+  return status.ok() || fail_with(context, base::view(status.message()));
+}
+
 NamedIndex* find_index(CommandContext& context, size_t argument) {
   if (context.session.database != storage::kIndexedDatabase) return nullptr;
   return context.node.index_upkeep().open(context.arguments[argument]);
@@ -53,7 +76,7 @@ NamedIndex* find_index(CommandContext& context, size_t argument) {
 NamedIndex* open_for_query(CommandContext& context) {
   NamedIndex* const named = find_readable_index(context);
   if (named == nullptr || !check_index_stage(context, *named)) return nullptr;
-  ++named->uses;
+  if (role_in_search(context) != SearchRole::kPart) ++named->uses;
   return named;
 }
 
@@ -63,7 +86,11 @@ const NamedIndex* open_definition(CommandContext& context) {
 }
 
 search::QueryDefaults defaults_for(CommandContext& context, const NamedIndex& named) {
-  return context.node.index_upkeep().defaults_for(named);
+  return context.node.index_upkeep().defaults_for(context.session, named);
+}
+
+search::WordLists all_dictionaries(CommandContext& context) {
+  return {context.keys.keyspace(), storage::kDictionariesKey};
 }
 
 bool check_format_version(CommandContext& context, std::string_view feature) {
@@ -84,9 +111,16 @@ bool check_index_rights(CommandContext& context,
                    "NOPERM User does not have the required permissions to query the index");
 }
 
+bool check_dictionary_rights(CommandContext& context, std::string_view name, KeyUse use) {
+  if (may_use_dictionary(context.session, context.command, context.arguments[1], name, use))
+    return true;
+  std::ignore = deny(context.node, context.session, context.command,
+                     {Denial::Reason::kKey, std::string(search::excerpt(name))});
+  return fail_with(context, base::concat("NOPERM No permissions to access the dictionary '",
+                                         search::excerpt(name), "'"));
+}
+
 bool check_index_definition(CommandContext& context, const NamedIndex& named) {
-  // It was created while this cluster was becoming one of several shards.
-  if (context.node.shard_status().checks_slots) return fail_with(context, kNoIndexesInShards);
   if (!named.definition.ok()) {
     return fail_with(context, base::concat("ERR this version of kvorum cannot use the index: ",
                                            base::view(named.definition.status().message())));
@@ -102,11 +136,15 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named) {
     return true;
   // Clients retry after -LOADING, but a script or transaction may have written already.
   const std::string_view code = context.session.inside.any() ? "ERR" : "LOADING";
+  const double progress = named.stage != NamedIndex::Stage::kReading
+                              ? 0
+                              : progress_of(named.index->size(), named.index->listed(), false);
   return fail_with(context, base::concat(code, " the index is being built: ",
-                                         static_cast<int>(100 * progress_of(named)), " % done"));
+                                         static_cast<int>(100 * progress), " % done"));
 }
 
 bool leave_out_expired(CommandContext& context, const NamedIndex& named, ShownValues* shown) {
+  if (role_in_search(context) == SearchRole::kMerge) return true;
   const std::vector<std::string> keys = due_keys_of(context, *named.index);
   if (keys.empty()) return true;
   base::LongLoop loop;
@@ -134,12 +172,8 @@ void reply_index_text(resp::ReplyWriter& reply, std::string_view text) {
   reply.simple_string(text);
 }
 
-double progress_of(const NamedIndex& named) {
-  if (named.stage == NamedIndex::Stage::kReady) return 1;
-  if (named.stage != NamedIndex::Stage::kReading) return 0;
-  const size_t keys = named.index->size();
-  // Only a ready index gives 1.
-  return static_cast<double>(keys - named.index->listed()) / static_cast<double>(keys + 1);
+double progress_of(uint64_t keys, uint64_t unread_keys, bool is_ready) {
+  return is_ready ? 1 : static_cast<double>(keys - unread_keys) / static_cast<double>(keys + 1);
 }
 
 }  // namespace kvorum::server

@@ -2,6 +2,7 @@
 // Belongs to the loop.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "server/engine/access/selector.h"
@@ -11,9 +12,19 @@
 
 namespace kvorum::server {
 
-// The answer of one shard would look complete.
-inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no search indexes";
 inline constexpr std::string_view kNoIndexesInRegions = "ERR regions have no search indexes";
+
+// What a command that reads an index does at this node (shard_parts.h).
+enum class SearchRole : uint8_t {
+  kWhole,  // without other shards
+  kPart,
+  kMerge,
+};
+[[nodiscard]] SearchRole role_in_search(const CommandContext& context);
+// Fails in a script or transaction.
+[[nodiscard]] bool check_may_wait_for_shards(CommandContext& context);
+// Fails unless ReadState::parts has the parts of all shards, if the role needs them.
+[[nodiscard]] bool check_parts(CommandContext& context);
 
 // The index that this argument names, perhaps by an alias; null if there is none.
 [[nodiscard]] search::NamedIndex* find_index(CommandContext& context, size_t argument = 1);
@@ -25,6 +36,7 @@ inline constexpr std::string_view kNoIndexesInRegions = "ERR regions have no sea
 [[nodiscard]] const search::NamedIndex* open_definition(CommandContext& context);
 [[nodiscard]] search::QueryDefaults defaults_for(CommandContext& context,
                                                  const search::NamedIndex& named);
+[[nodiscard]] search::WordLists all_dictionaries(CommandContext& context);
 
 // Fails while the cluster's format is older than this feature.
 [[nodiscard]] bool check_format_version(CommandContext& context, std::string_view feature);
@@ -32,7 +44,10 @@ inline constexpr std::string_view kNoIndexesInRegions = "ERR regions have no sea
 [[nodiscard]] bool check_index_rights(CommandContext& context,
                                       const absl::StatusOr<search::Definition>& definition,
                                       KeyUse use);
-// Fails if this version of kvorum, or this cluster, cannot use the definition.
+// A dictionary is not a key, but ACL key patterns apply to its name.
+[[nodiscard]] bool check_dictionary_rights(CommandContext& context, std::string_view name,
+                                           KeyUse use);
+// Fails if this version of kvorum cannot use the definition.
 [[nodiscard]] bool check_index_definition(CommandContext& context, const search::NamedIndex& named);
 // Fails then too, and if this node has not built the index as far as the command needs.
 [[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named);
@@ -47,7 +62,7 @@ using ShownValues = std::vector<const storage::Entry*>;
 // A simple string as in Redis, unless a line break in it needs a bulk string.
 void reply_index_text(resp::ReplyWriter& reply, std::string_view text);
 
-// From 0 to 1.
-[[nodiscard]] double progress_of(const search::NamedIndex& named);
+// From 0 to 1. Only a ready index gives 1.
+[[nodiscard]] double progress_of(uint64_t keys, uint64_t unread_keys, bool is_ready);
 
 }  // namespace kvorum::server

@@ -28,18 +28,22 @@ std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
  public:
   AggregateJob(CommandContext& context, search::NamedIndex& named, search::AggregatePlan plan)
-      : QueryJob(context, plan.request.timeout_ms),
-        searches_(context.node.index_upkeep().long_searches()),
+      : QueryJob(context, *named.index, plan.request.timeout_ms),
+        long_searches_(context.node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
-        search_(plan_.request, search::selection_for(plan_), *named.index, context.node.keyspace(),
-                budget_, take_over_patterns(context.session), profile()),
-        pipeline_(plan_, search_, budget_, task_.host.random()),
         wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {
+    if (role_ == SearchRole::kPart) {
+      add_part(plan_, start_search(plan_.request, part_selection_for(plan_)), pipeline_);
+      return;
+    }
+    role_ == SearchRole::kMerge
+        ? add_merge(plan_, parts(), pipeline_)
+        : pipeline_.add_plan(plan_, start_search(plan_.request, selection_for(plan_)));
     if (plan_.with_cursor) open_cursor(named.name);
   }
 
   int dialect() const { return plan_.request.dialect; }
-  void use_value(const storage::Entry& entry) { search_.use_value(entry); }
+  bool merges() const { return role_ == SearchRole::kMerge; }
   // 0: as many as the last time.
   void want_rows(uint64_t count) {
     if (count != 0) wanted_rows_ = count;
@@ -48,37 +52,36 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
   }
   bool release() override {
     close_cursor_if_read();
-    return search_.release() || pipeline_.release();
+    return QueryJob::release();
   }
 
  private:
-  bool proceed() override;
+  bool make_rows() override;
   void reply(CommandContext& context) override;
-  void write_row();
+  void write_row() override;
   // It counts as open from now on, but can be read only after its first reply.
   void open_cursor(std::string_view index) {
     constexpr uint64_t kMostNumber = uint64_t{1} << 52;  // exact as a double, as in JavaScript
     do {
       cursor_ = 1 + task_.host.random() % kMostNumber;
-    } while (searches_.cursors().contains(cursor_));
-    searches_.cursors()[cursor_].index = index;
+    } while (long_searches_.cursors().contains(cursor_));
+    long_searches_.cursors()[cursor_].index = index;
     budget_.check_limits(0);  // many small cursors add up
   }
   // A job that ends while it is being read takes its cursor along: rows would be missing.
   void close_cursor_if_read() {
-    if (!is_idle_) searches_.cursors().erase(std::exchange(cursor_, 0));
+    if (!is_idle_) long_searches_.cursors().erase(std::exchange(cursor_, 0));
   }
 
-  LongSearches& searches_;
+  LongSearches& long_searches_;
   const search::AggregatePlan plan_;
-  search::Search search_;
-  search::Pipeline pipeline_;
   uint64_t wanted_rows_;
   uint64_t cursor_ = 0;
   bool has_replied_ = false, has_ended_ = false, is_idle_ = false;
 };
 
-bool AggregateJob::proceed() {
+bool AggregateJob::make_rows() {
+  if (role_ == SearchRole::kPart) return QueryJob::make_rows();
   while (row_count() < wanted_rows_ && !has_ended_) {
     const search::Pull pull = pipeline_.advance();
     if (pull == search::Pull::kPause) return false;
@@ -95,7 +98,7 @@ void AggregateJob::write_row() {
     reply.map(2);
     reply.simple_string("extra_attributes");
   }
-  write_properties(reply, pipeline_);
+  write_properties(reply, plan_.steps);
   if (in_maps) {
     reply.simple_string("values");
     reply.array(0);
@@ -108,8 +111,8 @@ void AggregateJob::reply(CommandContext& context) {
   reply_rows(context, std::exchange(has_replied_, true) ? row_count() : pipeline_.total());
   if (!plan_.with_cursor) return;
   context.reply.integer(has_ended_ ? 0 : static_cast<int64_t>(cursor_));
-  const auto cursor = searches_.cursors().find(cursor_);
-  is_idle_ = !has_ended_ && cursor != searches_.cursors().end();  // or FT.CURSOR DEL has come
+  const auto cursor = long_searches_.cursors().find(cursor_);
+  is_idle_ = !has_ended_ && cursor != long_searches_.cursors().end();  // or FT.CURSOR DEL has come
   if (!is_idle_) return;
   cursor->second.job = shared_from_this();
   cursor->second.lost_reply = context.session.output.watch_for_lost_reply();
@@ -142,7 +145,7 @@ void ft_aggregate_command(CommandContext& context) {
   auto query = parse_for_index<search::AggregatePlan>(context, search::parse_aggregate);
   if (!query.has_value()) return;
   const LongSearches& searches = context.node.index_upkeep().long_searches();
-  const bool with_cursor = query->plan.with_cursor;
+  const bool with_cursor = query->plan.with_cursor && role_in_search(context) != SearchRole::kPart;
   if (with_cursor && context.command.name == "ft.profile")
     return context.reply.error("FT.PROFILE does not support cursor");
   if (with_cursor && searches.count_cursors(query->named.name) >= search::kMaxCursors) {
@@ -168,6 +171,8 @@ void ft_cursor_read_command(CommandContext& context) {
   LongSearches::Cursor& cursor = context.node.index_upkeep().long_searches().cursors().at(*number);
   if (cursor.job == nullptr || cursor.awaits_receipt(context.session.proxy.receipts))
     return context.reply.error(missing);  // another client reads it
+  if (static_cast<const AggregateJob&>(*cursor.job).merges() && !check_may_wait_for_shards(context))
+    return;
   const auto job = std::static_pointer_cast<AggregateJob>(std::move(cursor.job));
   job->want_rows(*count);
   QueryJob::run(context, job);

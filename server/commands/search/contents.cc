@@ -39,12 +39,12 @@ void reply_as_number(resp::ReplyWriter& reply, std::string_view text) {
 
 }  // namespace
 
-SearchContents::SearchContents(const search::Index& index, const search::Request& request,
-                               search::QueryBudget& budget)
-    : definition_(index.definition()), request_(request), budget_(budget) {
+SearchContents::SearchContents(const search::Request& request, const search::SearchBasis& basis)
+    : definition_(basis.index.definition()), request_(request), budget_(basis.budget) {
   if (!request.with_content) return;
   if (request.highlighting.has_value())
-    highlighter_ = std::make_unique<search::highlight::Highlighter>(request, index, budget);
+    highlighter_ = std::make_unique<search::highlight::Highlighter>(request, basis.index, budget_,
+                                                                    basis.counts);
   const search::Field* const sort_by = request.selection.sort_field;
   if (!request.returned.has_value()) {
     for (const std::string& name : request.distance_names) add_column(name, name);

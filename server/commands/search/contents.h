@@ -19,8 +19,7 @@ namespace kvorum::server {
 class SearchContents {
  public:
   // Make it at the search's start. The request, the budget and the index's definition outlive it.
-  SearchContents(const search::Index& index, const search::Request& request,
-                 search::QueryBudget& budget);
+  SearchContents(const search::Request& request, const search::SearchBasis& basis);
 
   // A map of names and values.
   void reply(resp::ReplyWriter& reply, const search::Match& match);

@@ -26,7 +26,6 @@ std::string obstacle_to_indexes(CommandContext& context) {
   if (context.session.database != storage::kIndexedDatabase)
     return "Cannot create index on db != 0";
   if (node.region_status().active) return std::string(kNoIndexesInRegions);
-  if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
   return {};
 }
 

@@ -15,11 +15,23 @@ void ft_aliasadd_command(CommandContext& context);
 void ft_aliasdel_command(CommandContext& context);
 void ft_aliaslist_command(CommandContext& context);
 
+// changes_everywhere.cc: runs the handler here, or at each of several shards.
+void change_at_all_shards(CommandContext& context, Handler handler);
+template <Handler kHandler>
+void everywhere(CommandContext& context) {
+  change_at_all_shards(context, kHandler);
+}
+
 // definitions.cc
 void ft_alter_command(CommandContext& context);
 void ft_create_command(CommandContext& context);
 void ft_dropindex_command(CommandContext& context);
 void ft_list_command(CommandContext& context);
+
+// dictionaries.cc
+void ft_dictadd_command(CommandContext& context);
+void ft_dictdel_command(CommandContext& context);
+void ft_dictdump_command(CommandContext& context);
 
 // document_commands.cc
 void ft_add_command(CommandContext& context);
@@ -44,9 +56,6 @@ void ft_config_set_command(CommandContext& context);
 void ft_search_command(CommandContext& context);
 
 // spelling.cc
-void ft_dictadd_command(CommandContext& context);
-void ft_dictdel_command(CommandContext& context);
-void ft_dictdump_command(CommandContext& context);
 void ft_spellcheck_command(CommandContext& context);
 
 // synonyms.cc

@@ -6,7 +6,7 @@
 #include "server/commands/search/query_start.h"
 #include "server/engine/node.h"
 #include "storage/search/aggregate/pipeline.h"
-#include "storage/search/hybrid/fused_matches.h"
+#include "storage/search/hybrid/fusion.h"
 
 namespace kvorum::server {
 namespace {
@@ -14,18 +14,24 @@ namespace {
 class HybridJob final : public QueryJob {
  public:
   HybridJob(CommandContext& context, search::NamedIndex& named, search::HybridPlan plan)
-      : QueryJob(context, plan.text.timeout_ms),
-        plan_(std::move(plan)),
-        matches_(plan_, *named.index, context.node.keyspace(), budget_,
-                 take_over_patterns(context.session), profile()),
-        pipeline_(plan_.rows, matches_, budget_, task_.host.random()) {}
+      : QueryJob(context, *named.index, plan.text.timeout_ms), plan_(std::move(plan)) {
+    if (role_ == SearchRole::kMerge) {
+      add_merge(plan_, parts(), pipeline_);
+      return;
+    }
+    search::Search& text = start_search(plan_.text, text_selection_for(plan_));
+    add_sides(plan_, text, start_search(plan_.vector, vector_selection_for(plan_)), pipeline_);
+    if (role_ == SearchRole::kWhole) add_fusion_and_steps(plan_, pipeline_);
+  }
 
   int dialect() const { return plan_.text.dialect; }
-  void use_value(const storage::Entry& entry) { matches_.use_value(entry); }
-  bool release() override { return matches_.release() || pipeline_.release(); }
 
  private:
-  bool proceed() override;
+  void write_row() override {
+    resp::ReplyWriter row = row_writer();
+    write_properties(row, plan_.rows.steps);
+    row_written(1);
+  }
   // Unlike those of the other searches, this reply has the same pairs in RESP2 and RESP3.
   void reply(CommandContext& context) override {
     context.reply.map(kPairs);
@@ -41,19 +47,7 @@ class HybridJob final : public QueryJob {
   static constexpr size_t kPairs = 4;
 
   const search::HybridPlan plan_;
-  search::FusedMatches matches_;
-  search::Pipeline pipeline_;
 };
-
-bool HybridJob::proceed() {
-  search::Pull pull = search::Pull::kItem;
-  while ((pull = pipeline_.advance()) == search::Pull::kItem) {
-    resp::ReplyWriter row = row_writer();
-    write_properties(row, pipeline_);
-    row_written(1);
-  }
-  return pull == search::Pull::kEnd;
-}
 
 void HybridJob::reply_pairs(CommandContext& context) {
   context.reply.simple_string("total_results");

@@ -112,7 +112,9 @@ void delete_indexed_keys(CommandContext& context, const search::NamedIndex& name
   });
   RemovalParts parts(context, count, bytes);
   visit_keys_of_index(context, named, [&](std::string_view key) {
-    if (context.keys.lookup_whole(key, Lookup::kPeek) == nullptr) return;
+    if (context.node.shard_status().hides(storage::kIndexedDatabase, key) ||
+        context.keys.lookup_whole(key, Lookup::kPeek) == nullptr)
+      return;
     // The index has each name twice. Freeing those makes room for the next part.
     if (parts.seal_if_full()) context.node.index_upkeep().refresh();
     delete_key(context, key);

@@ -1,11 +1,14 @@
 // FT.INFO. Libraries read parts of it by position, so it has all of Redis's fields in their order.
 // Those of structures that kvorum lacks are 0.
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/commands/search/index_sums.h"
+#include "server/commands/search/pages.h"
 #include "server/commands/search/reply_map.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
@@ -83,19 +86,17 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
   for (const std::string_view flag : flags) reply.simple_string(flag);
 }
 
-void add_sizes(ReplyMap& map, const search::Index& index) {
+void add_sizes(ReplyMap& map, const IndexSums& sums) {
   constexpr double kMegabyte = 1 << 20;
-  const auto all_bytes = static_cast<double>(index.memory_bytes());
-  const auto extract_bytes = static_cast<double>(index.documents().memory_bytes());
-  double vector_bytes = 0;
-  for (const search::VectorColumn* column : index.vector_columns())
-    vector_bytes += static_cast<double>(column->memory_bytes());
+  const auto all_bytes = static_cast<double>(sums.all_bytes);
+  const auto extract_bytes = static_cast<double>(sums.extract_bytes);
+  const auto vector_bytes = static_cast<double>(sums.vector_bytes);
   const double row_bytes = all_bytes - extract_bytes - vector_bytes;
-  const auto rows = static_cast<double>(index.row_count());
-  map.count("num_docs", index.size());
-  map.count("max_doc_id", index.documents().end());
-  map.count("num_terms", index.words().term_count());
-  map.count("num_records", index.row_count());
+  const auto rows = static_cast<double>(sums.rows);
+  map.count("num_docs", sums.documents);
+  map.count("max_doc_id", sums.numbers);
+  map.count("num_terms", sums.terms);
+  map.count("num_records", sums.rows);
   map.real("inverted_sz_mb", row_bytes / kMegabyte);
   map.real("vector_index_sz_mb", vector_bytes / kMegabyte);
   map.count("total_inverted_index_blocks", 0);
@@ -104,17 +105,18 @@ void add_sizes(ReplyMap& map, const search::Index& index) {
   map.zeros("sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb");
   map.real("total_index_memory_sz_mb", all_bytes / kMegabyte);
   map.zeros("geoshapes_sz_mb");
-  map.real("records_per_doc_avg", rows / std::max(static_cast<double>(index.size()), 1.0));
+  map.real("records_per_doc_avg", rows / std::max(static_cast<double>(sums.documents), 1.0));
   map.real("bytes_per_record_avg", rows == 0 ? 0 : row_bytes / rows);
   map.zeros("offsets_per_term_avg offset_bits_per_record_avg");
 }
 
-void add_activity(ReplyMap& map, const NamedIndex& named, LongSearches& searches) {
-  map.count("hash_indexing_failures", named.index->failures().count);
+void add_activity(ReplyMap& map, const NamedIndex& named, const IndexSums& sums,
+                  LongSearches& searches) {
+  map.count("hash_indexing_failures", sums.failures.front().count);
   map.zeros("total_indexing_time");
-  map.count("indexing", named.is_building() ? 1 : 0);
-  map.real("percent_indexed", progress_of(named));
-  map.count("number_of_uses", named.uses);
+  map.count("indexing", sums.builds != 0 ? 1 : 0);
+  map.real("percent_indexed", progress_of(sums.known_keys, sums.unread_keys, sums.builds == 0));
+  map.count("number_of_uses", sums.uses);
   map.count("cleaning", 0);
   ReplyMap(map.add("gc_stats"))
       .zeros(
@@ -129,10 +131,10 @@ void add_activity(ReplyMap& map, const NamedIndex& named, LongSearches& searches
   cursors.count("index_total", searches.count_cursors(named.name));
 }
 
-void reply_dialects(resp::ReplyWriter& reply, const NamedIndex& named) {
+void reply_dialects(resp::ReplyWriter& reply, const IndexSums& sums) {
   ReplyMap map(reply);
   for (int dialect = 1; dialect <= 4; ++dialect)
-    map.count(base::concat("dialect_", dialect), named.used_dialects >> dialect & 1);
+    map.count(base::concat("dialect_", dialect), sums.used_dialects >> dialect & 1);
 }
 
 void add_failures(ReplyMap& map, const search::Index::Failures& failures) {
@@ -142,21 +144,35 @@ void add_failures(ReplyMap& map, const search::Index::Failures& failures) {
   map.add("last indexing error key").bulk(any ? failures.last_key : "N/A");
 }
 
-void add_errors(ReplyMap& map, const search::Index& index) {
+void add_errors(ReplyMap& map, const search::Definition& definition, const IndexSums& sums) {
   {
     ReplyMap errors(map.add("Index Errors"));
-    add_failures(errors, index.failures());
+    add_failures(errors, sums.failures.front());
     errors.text("background indexing status", "OK");
   }
   resp::ReplyWriter& reply = map.add("field statistics");
-  reply.array(index.definition().fields.size());
-  for (const Field& field : index.definition().fields) {
+  reply.array(definition.fields.size());
+  for (const Field& field : definition.fields) {
     ReplyMap of_field(reply);
     of_field.text("identifier", field.identifier);
     of_field.text("attribute", field.name);
     ReplyMap errors(of_field.add("Index Errors"));
-    add_failures(errors, index.failures(field));
+    add_failures(errors, sums.failures[1 + field.number]);
   }
+}
+
+// Nullopt after an error in the reply. A part's only row is in its first page.
+std::optional<IndexSums> sum_parts(CommandContext& context, NamedIndex& named) {
+  search::QueryBudget budget([](size_t) { return absl::OkStatus(); });
+  PageReader parts(context.session.reads.parts, *named.index, budget);
+  IndexSums sums(*named.definition);
+  search::aggregate::Row row = sums.as_row();
+  for (size_t part = 0; part < parts.parts(); ++part) {
+    if (parts.next(part, row.size(), row) == search::Pull::kItem) sums.add(row);
+  }
+  if (budget.status().ok()) return sums;
+  context.reply.error(base::view(budget.status().message()));
+  return std::nullopt;
 }
 
 }  // namespace
@@ -170,8 +186,17 @@ void ft_info_command(CommandContext& context) {
       !check_index_stage(context, *named)) {
     return;
   }
-  ++named->uses;
-  if (!leave_out_expired(context, *named)) return;
+  const SearchRole role = role_in_search(context);
+  if (role != SearchRole::kPart) ++named->uses;
+  if (!check_parts(context) || !leave_out_expired(context, *named)) return;
+  if (role == SearchRole::kPart) {
+    PageWriter page;
+    page.add(IndexSums(*named).as_row());
+    return page.reply(context.reply, {});
+  }
+  const std::optional<IndexSums> sums =
+      role == SearchRole::kMerge ? sum_parts(context, *named) : IndexSums(*named);
+  if (!sums.has_value()) return;
   const search::Definition& definition = *named->definition;
   resp::ReplyWriter& reply = context.reply;
   ReplyMap map(reply);
@@ -180,14 +205,14 @@ void ft_info_command(CommandContext& context) {
   reply_definition(map.add("index_definition"), definition);
   map.add("attributes").array(definition.fields.size());
   for (const Field& field : definition.fields) reply_attribute(reply, field);
-  add_sizes(map, *named->index);
-  add_activity(map, *named, context.node.index_upkeep().long_searches());
+  add_sizes(map, *sums);
+  add_activity(map, *named, *sums, context.node.index_upkeep().long_searches());
   if (definition.own_stop_words.has_value()) {
     map.add("stopwords_list").array(definition.own_stop_words->size());
     for (const std::string& word : *definition.own_stop_words) reply.bulk(word);
   }
-  reply_dialects(map.add("dialect_stats"), *named);
-  add_errors(map, *named->index);
+  reply_dialects(map.add("dialect_stats"), *sums);
+  add_errors(map, definition, *sums);
 }
 
 }  // namespace kvorum::server

@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/commands/search/reply_map.h"
+#include "server/engine/session/session.h"
 #include "storage/search/errors.h"
 #include "storage/search/explanation.h"
 
@@ -89,8 +90,10 @@ void add_stages(ReplyMap& map, const search::Profile& profile, const ProfileTota
   reply_stage(reply, "Rows", std::max<int64_t>(totals.search_us - all.us, 0), totals.rows);
 }
 
-void reply_shard(resp::ReplyWriter& reply, const search::Profile& profile,
-                 const ProfileTotals& totals) {
+}  // namespace
+
+void reply_profile_of_shard(resp::ReplyWriter& reply, const search::Profile& profile,
+                            const ProfileTotals& totals) {
   ReplyMap map(reply);
   if (profile.queries().size() == 1) {
     add_total(map, totals);
@@ -103,18 +106,27 @@ void reply_shard(resp::ReplyWriter& reply, const search::Profile& profile,
   }
 }
 
-}  // namespace
-
 // As in Redis, the totals of FT.HYBRID's two searches are those of the coordinator.
 void reply_profile(resp::ReplyWriter& reply, const search::Profile& profile,
                    const ProfileTotals& totals) {
   ReplyMap map(reply);
   map.add("Shards").array(1);
-  reply_shard(reply, profile, totals);
+  reply_profile_of_shard(reply, profile, totals);
   ReplyMap coordinator(map.add("Coordinator"));
   if (profile.queries().size() == 1) return;
   add_total(coordinator, totals);
   add_stages(coordinator, profile, totals);
+}
+
+void reply_merged_profile(CommandContext& context, std::span<const std::string_view> shards,
+                          const ProfileTotals& totals) {
+  ReplyMap map(context.reply);
+  map.add("Shards").array(shards.size());
+  for (const std::string_view each : shards) context.session.output.buffer() += each;
+  ReplyMap coordinator(map.add("Coordinator"));
+  add_total(coordinator, totals);
+  coordinator.add("Result processors profile").array(1);
+  reply_stage(context.reply, "Rows", totals.search_us, totals.rows);
 }
 
 }  // namespace kvorum::server

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
+#include <string_view>
 
 #include "resp/reply_writer.h"
+#include "server/engine/command/command.h"
 #include "storage/search/profile.h"
 
 namespace kvorum::server {
@@ -17,5 +20,12 @@ struct ProfileTotals {
 
 void reply_profile(resp::ReplyWriter& reply, const search::Profile& profile,
                    const ProfileTotals& totals);
+
+// One element of its list "Shards".
+void reply_profile_of_shard(resp::ReplyWriter& reply, const search::Profile& profile,
+                            const ProfileTotals& totals);
+// As reply_profile(), with the encoded elements of several shards. The totals are of the merging.
+void reply_merged_profile(CommandContext& context, std::span<const std::string_view> shards,
+                          const ProfileTotals& totals);
 
 }  // namespace kvorum::server

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "server/commands/search/access.h"
+#include "server/commands/search/query_job.h"
 #include "server/engine/node.h"
 #include "server/engine/search/command_queries.h"
 #include "server/engine/search/index_upkeep.h"
+#include "storage/search/parts/division.h"
 
 namespace kvorum::server {
 
@@ -19,10 +21,11 @@ struct ParsedQuery {
   Plan plan;
 };
 
-// Opens the command's index, and parses the rest for it. Nullopt after an error in the reply.
+// Opens the command's index, and parses the rest for it. Nullopt: it has replied.
 template <class Plan>
 [[nodiscard]] std::optional<ParsedQuery<Plan>> parse_for_index(CommandContext& context,
                                                                auto parse) {
+  if (QueryJob::continues_part(context)) return std::nullopt;
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return std::nullopt;
   absl::StatusOr<Plan> plan = parse(query_call_of(context.command, context.arguments)->arguments,
@@ -32,11 +35,21 @@ template <class Plan>
   return std::nullopt;
 }
 
-// Runs a QueryJob that has dialect() and use_value(), on the keys that have not expired.
+using CountForQuery = absl::FunctionRef<search::Counts(const search::SearchBasis&)>;
+// Replies with this shard's counts.
+void reply_counts(CommandContext& context, search::Index& index, CountForQuery count);
+
+// Runs a QueryJob that has dialect(), on the keys that have not expired.
 template <class Job, class Plan>
 void start_query(CommandContext& context, ParsedQuery<Plan> query) {
   ShownValues shown;
-  if (!leave_out_expired(context, query.named, &shown)) return;
+  if (!check_parts(context) || !leave_out_expired(context, query.named, &shown)) return;
+  const ShardPart* const part = context.session.proxy.part;
+  if (part != nullptr && part->counts.empty() && needs_counts(query.plan)) {
+    return reply_counts(context, *query.named.index, [&](const search::SearchBasis& basis) {
+      return count_for(query.plan, basis);
+    });
+  }
   const auto job = context.node.index_upkeep().long_searches().share(
       std::make_unique<Job>(context, query.named, std::move(query.plan)));
   query.named.used_dialects |= 1U << job->dialect();

@@ -1,96 +1,126 @@
-// FT.SPELLCHECK, and the commands for its dictionaries, which change only
-// storage::kDictionariesKey.
+// FT.SPELLCHECK. Among several shards, each gives the words that its index lacks, with the near
+// ones that it has. Only the asked leader searches the dictionaries.
 #include <algorithm>
 #include <memory>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
-#include "server/commands/long_reply.h"
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
-#include "server/commands/system_keys.h"
-#include "server/engine/arguments.h"
-#include "server/engine/dispatch/index_rights.h"
-#include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
-#include "storage/keyspace/indexes_key.h"
-#include "storage/search/errors.h"
 #include "storage/search/spell_check.h"
 
 namespace kvorum::server {
 namespace {
 
-search::WordLists all_dictionaries(CommandContext& context) {
-  return {context.keys.keyspace(), storage::kDictionariesKey};
-}
+using search::UnknownWord;
+using search::Value;
 
-// A dictionary is not a key, but ACL key patterns apply to its name.
-bool check_dictionary_rights(CommandContext& context, std::string_view name, KeyUse use) {
-  if (may_use_dictionary(context.session, context.command, context.arguments[1], name, use))
+// A part has a row for each unknown word, with nothing after the word. Those of its near words
+// follow it.
+struct SpellingSlots {
+  static constexpr search::aggregate::Slot kWord = 0, kDocuments = 1, kIsCorrection = 2, kSize = 3;
+};
+
+class SpellingPartJob final : public QueryJob {
+ public:
+  SpellingPartJob(CommandContext& context, search::Index& index,
+                  const search::SpellingRequest& request)
+      : QueryJob(context, index, request.unknown.timeout_ms),
+        documents_(index.shown_size()),
+        words_(find_near_words(request, index, budget_, basis().expansions)) {}
+
+ private:
+  bool make_rows() override {
+    for (; sent_words_ < words_.size(); ++sent_words_, has_sent_word_ = false) {
+      auto& [word, near] = words_[sent_words_];
+      if (budget_.must_pause()) return false;
+      if (!std::exchange(has_sent_word_, true)) send_row({Value::of_text(word), {}, {}});
+      for (; !near.empty(); near.erase(near.begin())) {
+        if (budget_.must_pause()) return false;
+        const auto& [text, figures] = *near.begin();
+        send_row({Value::of_text(text), Value::of_number(static_cast<double>(figures.documents)),
+                  Value::of_number(figures.is_correction ? 1 : 0)});
+      }
+    }
     return true;
-  std::ignore = deny(context.node, context.session, context.command,
-                     {Denial::Reason::kKey, std::string(search::excerpt(name))});
-  return fail_with(context, base::concat("NOPERM No permissions to access the dictionary '",
-                                         search::excerpt(name), "'"));
-}
-
-// In Redis a word ends at a zero byte, so no word has one.
-bool is_storable_word(std::string_view word) {
-  return word.size() <= search::kMaxListedWordBytes && !word.contains('\0');
-}
-
-// The sorted-set members for the command's words, without duplicates. `present` selects the words
-// that the dictionary has, or those that it lacks.
-std::vector<std::string> members_for_words(CommandContext& context, bool present) {
-  std::vector<std::string> members;
-  const search::Dictionary dictionary(all_dictionaries(context), context.arguments[1]);
-  absl::flat_hash_set<std::string_view> seen;
-  base::LongLoop loop;
-  for (const std::string_view word : context.arguments.subspan(2)) {
-    loop.step(16);
-    if (word.empty() || !is_storable_word(word) || dictionary.has(word) != present) continue;
-    if (seen.insert(word).second) members.push_back(dictionary.member_for(word));
   }
-  return members;
-}
+  uint64_t total() const override { return documents_; }
+  void reply(CommandContext& context) override { reply_part(context); }
 
-// Checks the memory for the result of members_for_words().
-bool has_room_for_words(CommandContext& context) {
-  const size_t for_each = 128 + std::min(context.arguments[1].size(), search::kMaxListedWordBytes);
-  size_t bytes = 0;
-  for (const std::string_view word : context.arguments) bytes += for_each + 2 * word.size();
-  return context.keys.has_room(bytes);
-}
+  const uint64_t documents_;
+  std::vector<UnknownWord> words_;
+  size_t sent_words_ = 0;
+  bool has_sent_word_ = false;
+};
 
 class SpellingJob final : public QueryJob {
  public:
   SpellingJob(CommandContext& context, search::Index& index, search::SpellingRequest request)
-      : QueryJob(context, request.unknown.timeout_ms),
+      : QueryJob(context, index, request.unknown.timeout_ms),
         request_(std::move(request)),
-        check_(request_, index, all_dictionaries(context), context.keys.keyspace().hash_seed(),
-               budget_, take_over_patterns(context.session)) {}
+        check_(request_, all_dictionaries(context), context.keys.keyspace().hash_seed(), budget_),
+        is_merging_(role_ == SearchRole::kMerge) {
+    if (is_merging_) {
+      pipeline_.add(make_merger(parts(), {SpellingSlots::kSize}, pipeline_.run()));
+      return;
+    }
+    for (const UnknownWord& word : find_near_words(request_, index, budget_, basis().expansions))
+      check_.add(word, index.shown_size());
+  }
 
-  bool release() override { return check_.release(); }
+  bool release() override { return QueryJob::release() || check_.release(); }
 
  private:
   using Corrections = std::span<const search::SpellCheck::Correction>;
+  struct MergedWord : UnknownWord {
+    size_t lacking_parts = 0;
+  };
 
-  bool proceed() override {
-    return check_.proceed([this](std::string_view word, Corrections all) { write_row(word, all); });
-  }
-  void write_row(std::string_view word, Corrections corrections);
+  bool make_rows() override;
+  // Merges a row of a part.
+  void write_row() override;
+  void write_corrections(std::string_view word, Corrections corrections);
   void reply(CommandContext& context) override;
 
   const search::SpellingRequest request_;
   search::SpellCheck check_;
+  bool is_merging_;
+  std::vector<MergedWord> merged_;  // in the order of the query, as far as all parts have them
+  size_t current_ = 0;              // among those
 };
 
-void SpellingJob::write_row(std::string_view word, Corrections corrections) {
+bool SpellingJob::make_rows() {
+  if (is_merging_ && !QueryJob::make_rows()) return false;
+  is_merging_ = false;
+  for (const MergedWord& word : std::exchange(merged_, {})) {
+    if (word.lacking_parts == parts().parts()) check_.add(word, parts().total());
+  }
+  return check_.proceed(
+      [this](std::string_view word, Corrections all) { write_corrections(word, all); });
+}
+
+void SpellingJob::write_row() {
+  const search::aggregate::Row& row = pipeline_.row();
+  std::string word = text_of(row[SpellingSlots::kWord]);
+  budget_.may_allocate(128 + word.size());
+  if (row[SpellingSlots::kDocuments].is_missing() || merged_.empty()) {
+    budget_.spend(merged_.size());
+    current_ =
+        static_cast<size_t>(std::ranges::find(merged_, word, &MergedWord::word) - merged_.begin());
+    if (current_ == merged_.size()) merged_.push_back({{std::move(word)}});
+    ++merged_[current_].lacking_parts;
+    return;
+  }
+  UnknownWord::Near& near = merged_[current_].near[std::move(word)];
+  near.documents += static_cast<uint64_t>(number_in(row[SpellingSlots::kDocuments]).value_or(0));
+  near.is_correction |= number_in(row[SpellingSlots::kIsCorrection]) == 1.0;
+}
+
+void SpellingJob::write_corrections(std::string_view word, Corrections corrections) {
   resp::ReplyWriter reply = row_writer();
   const bool in_maps = reply.protocol() == resp::Protocol::kResp3;
   if (!in_maps) {
@@ -122,69 +152,25 @@ void SpellingJob::reply(CommandContext& context) {
 
 // FT.SPELLCHECK index query [DISTANCE edits] [TERMS INCLUDE | EXCLUDE dictionary ...] [option ...]
 void ft_spellcheck_command(CommandContext& context) {
+  if (QueryJob::continues_part(context)) return;
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr || !leave_out_expired(context, *named)) return;
-  auto request = search::parse_spelling(context.arguments.subspan(2), *named->index,
-                                        defaults_for(context, *named));
+  search::Index& index = *named->index;
+  auto request =
+      search::parse_spelling(context.arguments.subspan(2), index, defaults_for(context, *named));
   if (!request.ok()) return context.reply.error(base::view(request.status().message()));
   for (const auto* names : {&request->included, &request->excluded}) {
     for (const std::string& name : *names) {
       if (!check_dictionary_rights(context, name, kReadsKey)) return;
     }
   }
+  if (!check_parts(context)) return;
+  LongSearches& searches = context.node.index_upkeep().long_searches();
+  if (role_in_search(context) == SearchRole::kPart)
+    return QueryJob::run(
+        context, searches.share(std::make_unique<SpellingPartJob>(context, index, *request)));
   QueryJob::run(context,
-                context.node.index_upkeep().long_searches().share(
-                    std::make_unique<SpellingJob>(context, *named->index, *std::move(request))));
-}
-
-// FT.DICTADD dictionary word ...
-void ft_dictadd_command(CommandContext& context) {
-  if (context.node.region_status().active) return context.reply.error(kNoIndexesInRegions);
-  if (context.node.shard_status().checks_slots) return context.reply.error(kNoIndexesInShards);
-  if (!check_dictionary_rights(context, context.arguments[1], kReadsAndWritesKey) ||
-      !check_format_version(context, "FT.DICTADD")) {
-    return;
-  }
-  if (!std::ranges::all_of(context.arguments.subspan(1), is_storable_word)) {
-    return context.reply.error(base::concat("ERR a dictionary's name and words are limited to ",
-                                            search::kMaxListedWordBytes,
-                                            " bytes, and cannot have a zero byte"));
-  }
-  const auto fits = [&](size_t words) {
-    return words <= search::kMaxDictionaryWords ||
-           fail_with(context, base::concat("ERR all dictionaries together are limited to ",
-                                           search::kMaxDictionaryWords, " words"));
-  };
-  if (!fits(context.arguments.size() - 2) || !has_room_for_words(context)) return;
-  const std::vector<std::string> members = members_for_words(context, /*present=*/false);
-  if (!fits(all_dictionaries(context).range_of({}).count + members.size())) return;
-  put_system_members(context, storage::kDictionariesKey, members);
-  context.reply.integer(std::ssize(members));
-}
-
-// FT.DICTDEL dictionary word ...
-void ft_dictdel_command(CommandContext& context) {
-  if (!check_dictionary_rights(context, context.arguments[1], kReadsAndWritesKey) ||
-      !has_room_for_words(context)) {
-    return;
-  }
-  const std::vector<std::string> members = members_for_words(context, /*present=*/true);
-  take_system_members(context.keys, storage::kDictionariesKey, members);
-  context.reply.integer(std::ssize(members));
-}
-
-// FT.DICTDUMP dictionary
-void ft_dictdump_command(CommandContext& context) {
-  const std::string_view name = context.arguments[1];
-  if (!check_dictionary_rights(context, name, kReadsKey)) return;
-  const search::Dictionary dictionary(all_dictionaries(context), name);
-  context.reply.set(dictionary.size());
-  LongReply room(context);
-  dictionary.visit_from({}, [&](std::string_view, std::string_view written) {
-    if (!room.make_room()) return false;
-    context.reply.bulk(written);
-    return true;
-  });
+                searches.share(std::make_unique<SpellingJob>(context, index, *std::move(request))));
 }
 
 }  // namespace kvorum::server

@@ -16,8 +16,8 @@ constexpr uint64_t kAlwaysRefused = kAdmin | kStale | kNoAsyncLoading;
 constexpr Command kShardSubcommands[] = {
     {"shard|add", 3, kWrite | kAtAnyNode, kNoKeys, shard_add_command, "cluster", "7.0.0", "address",
      "Add an empty cluster as a shard without slots"},
-    {"shard|align", 2, kWrite | kAtAnyNode, kNoKeys, shard_align_command, "cluster", "7.0.0", "",
-     "Give all shards the users, functions and options of this one"},
+    {"shard|align", -2, kWrite | kAtAnyNode, kNoKeys, shard_align_command, "cluster", "7.0.0",
+     "INDEXES?", "Give all shards the users, functions, options and indexes of this one"},
     {"shard|attach", 2, kWrite | kAtAnyNode, kNoKeys, shard_attach_command, "cluster", "7.0.0", "",
      "Undo SHARD DETACH"},
     {"shard|backup", 3, kWrite | kAtAnyNode, kNoKeys, shard_backup_command, "cluster", "7.0.0",

@@ -50,6 +50,8 @@ class Logins {
   // --- Forwarding: a follower describes its client's login, and the leader repeats it.
   [[nodiscard]] RemoteLogin describe(const Session& session) const;
   void log_in_remote(Session& session, const RemoteLogin& login);
+  // For a client of another shard, where its user has another id. False: there is no such user.
+  [[nodiscard]] bool log_in_by_name(Session& session, std::string_view user);
 
   // --- ACL changes.
   // Checks all sessions against the changed users. `running`: the session that did it, or null.

@@ -22,13 +22,17 @@ bool is_logged_if_slow(const CommandContext& context) {
          (context.session.waits_for == nullptr && !context.node.waits().gives_up(context.session));
 }
 
+void count_for_other_node(Statistics& statistics, int64_t duration_us) {
+  ++statistics.commands_for_other_nodes;
+  statistics.microseconds_for_other_nodes += static_cast<uint64_t>(duration_us);
+}
+
 [[gnu::noinline]] void report_call(const CommandContext& context, int64_t duration_us,
                                    std::string_view reply) {
   Node& node = context.node;
   Session& session = context.session;
   CallReport& report = *session.proxy.call_report;
-  ++node.statistics().commands_for_other_nodes;
-  node.statistics().microseconds_for_other_nodes += static_cast<uint64_t>(duration_us);
+  count_for_other_node(node.statistics(), duration_us);
   const bool failed = reply.starts_with('-');
   report.add_call(context.command, duration_us, failed, node.waits().tries_again(session));
   if (failed && !std::exchange(session.activity.error_counted, false)) report.add_error(reply);
@@ -85,7 +89,9 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
     session.waits_for->handler_us = duration_us;
     return;
   }
-  if (session.proxy.call_report == nullptr) {
+  if (session.proxy.part != nullptr) {
+    count_for_other_node(node.statistics(), duration_us);
+  } else if (session.proxy.call_report == nullptr) {
     count_own_call(context, duration_us, reply);
   } else {
     report_call(context, duration_us, reply);
@@ -117,6 +123,7 @@ void account_for_refusal(Statistics& statistics, const Session& session, const C
     if (command != nullptr) report->add_rejected(*command);
     return report->add_error(reply);
   }
+  if (session.proxy.part != nullptr) return;  // the asked node counts what its client gets
   if (command != nullptr) ++statistics.commands[command].rejected_calls;
   statistics.count_error(reply);
 }

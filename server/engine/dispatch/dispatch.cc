@@ -13,6 +13,7 @@
 #include "server/engine/dispatch/command_record.h"
 #include "server/engine/dispatch/current_users.h"
 #include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/dispatch/gathering.h"
 #include "server/engine/dispatch/growing_reply.h"
 #include "server/engine/dispatch/holds.h"
 #include "server/engine/dispatch/index_rights.h"
@@ -75,6 +76,11 @@ bool waits_for_background_work(Node& node, Session& session, const Invocation& i
   const auto may_read = [&](const search::NamedIndex& named) {
     return !denied_prefix(session, inner.command, inner.arguments[1], named.definition, kReadsKey);
   };
+  if (session.proxy.part != nullptr && session.proxy.part->job != nullptr) return false;
+  if (merges_parts(node, session) && reads_all_shards(inner.command)) {
+    return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
+           must_wait_for_parts(node, session, inner.arguments, may_read);
+  }
   return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments,
@@ -104,7 +110,7 @@ void reply_discarded(Session& session, std::string_view error) {
 
 // False where no other leader can take the command over, or its own node sees to that.
 bool may_go_to_next_leader(Node& node, const Session& session) {
-  return !node.cluster_status().only_voter && session.proxy.client == nullptr &&
+  return !node.cluster_status().only_voter && !session.proxy.is_for_other_node() &&
          node.log().leading();
 }
 
@@ -141,6 +147,7 @@ void take_back(CommandContext& context, size_t reply_begin) {
 // commands that it ran.
 [[gnu::noinline]] void show_to_monitors(const CommandContext& context) {
   Node& node = context.node;
+  if (context.session.proxy.part != nullptr) return;
   if (node.monitors().shows(context.session) && !node.waits().tries_again(context.session) &&
       !(context.command.flags & (command_flag::kSkipMonitor | command_flag::kAdmin))) {
     node.monitors().feed(context.session, context.arguments);
@@ -235,8 +242,9 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                 resp::Arguments arguments,
                                                                 Refusal& refusal) {
   // First, so that a full or paused shard still redirects.
-  if (node_.shard_status().checks_slots &&
-      node_.shards().is_misplaced(session, command, arguments, refusal)) {
+  const bool has_slots = node_.shard_status().checks_slots;
+  if (has_slots) session.reads.searches_shards = reads_all_shards(command);
+  if (has_slots && node_.shards().is_misplaced(session, command, arguments, refusal)) {
     // Several client libraries do not retry after -TRYAGAIN.
     if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)
       return come_again(session);

@@ -33,7 +33,7 @@ std::string use_table_names(const CommandNames& names, resp::Arguments& argument
 std::string use_table_names(const CommandLookup& commands, const Options& options,
                             const Session& session, resp::Arguments& arguments,
                             std::vector<std::string_view>& copy) {
-  if (session.proxy.client != nullptr || session.peer != storage::NodeId{0}) return {};
+  if (session.proxy.is_for_other_node() || session.peer != storage::NodeId{0}) return {};
   const Command* command = commands.find(arguments[0]);
   if (command != nullptr &&
       (is_peer_hello(*command, arguments) || is_from_other_cluster(*command, arguments))) {

@@ -2,6 +2,9 @@
 // it. Without shards a command only tests flags of ShardStatus. Belongs to the loop.
 #pragma once
 
+#include <functional>
+#include <memory>
+#include <string>
 #include <string_view>
 
 #include "server/engine/command/command.h"
@@ -12,6 +15,8 @@
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+class GatheredParts;
 
 class ShardInterface : public LoopParticipant {
  public:
@@ -28,6 +33,15 @@ class ShardInterface : public LoopParticipant {
   // `channel`: see PubSub::fanned_out_name.
   virtual void pass_on(std::string_view channel, std::string_view message, const MessageId& id,
                        storage::Lsn gate) = 0;
+
+  // --- Search commands among several shards (shard_parts.h). REQUIRES: argument 1 exists.
+  // Asks all shards for their parts. Null: this node does not lead.
+  virtual std::shared_ptr<GatheredParts> gather(const Session& session,
+                                                resp::Arguments arguments) = 0;
+  // Runs a change of indexes at all shards, even if its client leaves. `done` gets the encoded
+  // reply, never from inside this call. False: this node does not lead.
+  virtual bool change_everywhere(const Session& session, resp::Arguments arguments,
+                                 std::function<void(std::string)> done) = 0;
 };
 
 }  // namespace kvorum::server

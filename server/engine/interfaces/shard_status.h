@@ -29,6 +29,8 @@ struct ShardStatus {
   bool delays_leaving = false;
   // The log says that this leader has published its last message, and a failover would believe it.
   bool holds_publishers = false;
+  // A part of a search has to run or to be sent before this turn of the loop ends.
+  bool has_parts_to_serve = false;
   const std::bitset<storage::kHashSlots>* visible = nullptr;  // null: no key is hidden
   uint64_t changes = 0;                                       // rises with each change of the map
 };

@@ -74,6 +74,7 @@ bool ExpiryPiles::many_are_due(std::string_view index) const {
     const storage::Entry* const entry = task_.keyspace().find(storage::kIndexedDatabase, key);
     if (entry == nullptr) return true;  // the index has yet to follow
     if (!expiry_.anything_due(*entry)) return false;
+    if (task_.features.shards.hides(storage::kIndexedDatabase, key)) return true;  // it stays
     due += expiry_.has_pile(*entry) ? kMany : 1;
     return due < kMany;
   });

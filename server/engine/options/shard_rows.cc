@@ -17,9 +17,10 @@ std::vector<OptionRow> shard_rows() {
        &Options::shard_previous_secret},
       {link_option("shard-tls", kBoolean, "Use and require TLS between shards."),
        &Options::shard_tls},
-      {link_option("shard-timeout-ms", kInteger,
-                   "Silence after which a link is closed, and a SHARD command gives up.", 100,
-                   INT32_MAX),
+      {link_option(
+           "shard-timeout-ms", kInteger,
+           "Silence after which a link is closed, and a SHARD command or a search gives up.", 100,
+           INT32_MAX),
        &Options::shard_timeout_ms},
       {link_option("shard-pause-ms", kInteger,
                    "Longest time for which a shard holds commands to hand slots over.", 10, 60'000),

@@ -182,6 +182,7 @@ void WaitingSessions::postpone(Session& session) {
 
 bool WaitingSessions::counts_as_blocked(const Session& session) const {
   return (session.blocked_anywhere() && !session.wait_is_unconfirmed()) ||
+         (session.state() == SessionState::kPostponed && session.reads.parts != nullptr) ||
          (session.state() == SessionState::kPostponed && !session.reads.wait.has_value() &&
           pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone);
 }

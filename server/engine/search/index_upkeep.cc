@@ -8,6 +8,7 @@
 #include "server/engine/search/index_readiness.h"
 #include "server/engine/search/pattern_job.h"
 #include "server/engine/search/query_defaults.h"
+#include "server/engine/search/shard_parts.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/indexes_key.h"
 
@@ -124,30 +125,38 @@ NamedIndex* IndexUpkeep::open(std::string_view name) {
   refresh();
   NamedIndex* const named = indexes_.find(name);
   if (named != nullptr && named->is_building()) build_slice();
+  if (named != nullptr && named->index != nullptr)
+    named->index->show_only(task_.features.shards.visible);
   return named;
 }
 
-search::QueryDefaults IndexUpkeep::defaults_for(const NamedIndex& named) const {
-  return query_defaults(task_.options, task_.keyspace(), named);
+search::QueryDefaults IndexUpkeep::defaults_for(const Session& session,
+                                                const NamedIndex& named) const {
+  search::QueryDefaults defaults = session.proxy.part != nullptr    ? session.proxy.part->defaults
+                                   : session.reads.parts != nullptr ? session.reads.parts->defaults
+                                                                    : query_defaults(task_.options);
+  defaults.synonyms = {task_.keyspace(), named.name};
+  return defaults;
 }
 
 template <class Arguments>
-const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
+const NamedIndex* IndexUpkeep::unready_index_of(const Session& session, const Command& command,
                                                 const Arguments& arguments) {
   if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
   // FT.DROPINDEX can find the keys without the index.
   if (command.flags & command_flag::kWrite) return nullptr;
-  const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
+  const NamedIndex* const named = find(arguments[1]);
   if (named == nullptr || named->stage == NamedIndex::Stage::kReady) return nullptr;
   const std::vector<std::string_view> views(arguments.begin(), arguments.end());
-  return can_answer(*named, command, views, defaults_for(*named)) ? nullptr : named;
+  return can_answer(*named, command, views, defaults_for(session, *named)) ? nullptr : named;
 }
 
 const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const Command& command,
                                                    resp::Arguments arguments) {
-  if (!(command.flags & command_flag::kExec)) return unready_index_of(command, arguments);
+  if (!(command.flags & command_flag::kExec)) return unready_index_of(session, command, arguments);
   for (const QueuedCommand& queued : session.multi.queued) {
-    if (const NamedIndex* named = unready_index_of(*queued.command, queued.arguments)) return named;
+    if (const NamedIndex* named = unready_index_of(session, *queued.command, queued.arguments))
+      return named;
   }
   return nullptr;
 }
@@ -160,6 +169,7 @@ bool IndexUpkeep::needs_unready_index(const Session& session, const Command& com
 template <class Arguments>
 bool IndexUpkeep::is_for_leader(const Command& command, const Arguments& arguments) {
   if (command.flags & command_flag::kCountsIndex) return true;
+  if (task_.features.shards.checks_slots && reads_all_shards(command)) return true;
   if (command.flags & command_flag::kOfCursor) {
     return !long_searches_.cursors().contains(
         base::parse_integer<uint64_t>(arguments[3]).value_or(0));
@@ -204,7 +214,7 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
   if (!(command.flags & command_flag::kReadsIndex) ||
       !PatternJob::may_be_needed(command, arguments))
     return false;
-  NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
+  NamedIndex* const named = find(arguments[1]);
   std::shared_ptr<PatternJob>& job = session.reads.patterns;
   // Without the check of rights, the time until the refusal would tell of the index's words.
   if (named == nullptr || named->ready_fields == 0 ||
@@ -213,7 +223,7 @@ bool IndexUpkeep::must_wait_for_patterns(Session& session, const Command& comman
     return false;
   }
   if (job != nullptr && job->expansions().reads(named->index->readers())) return !job->is_done();
-  job = PatternJob::create(task_, *named, command, arguments, defaults_for(*named),
+  job = PatternJob::create(task_, *named, command, arguments, defaults_for(session, *named),
                            !long_searches_.holds_memory());
   if (job != nullptr) long_searches_.begin(job);
   return job != nullptr && !job->is_done();

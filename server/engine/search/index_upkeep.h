@@ -14,6 +14,7 @@
 #include "server/engine/keys/task_context.h"
 #include "server/engine/search/long_searches.h"
 #include "storage/search/indexes.h"
+#include "storage/search/parts/search_settings.h"
 #include "storage/search/query_defaults.h"
 
 namespace kvorum::server {
@@ -47,8 +48,14 @@ class IndexUpkeep {
   void build_slice();
   // The index of this name, refreshed; null if there is none. A short build is finished first.
   [[nodiscard]] search::NamedIndex* open(std::string_view name);
-  // For the queries in an index that open() has given. Valid until the keyspace changes.
-  [[nodiscard]] search::QueryDefaults defaults_for(const search::NamedIndex& named) const;
+  // The same without a refresh or a build.
+  [[nodiscard]] search::NamedIndex* find(std::string_view name) {
+    return follow() ? indexes_.find(name) : nullptr;
+  }
+  // For the session's queries in an index that open() has given. Valid until the keyspace changes.
+  [[nodiscard]] search::QueryDefaults defaults_for(const Session& session,
+                                                   const search::NamedIndex& named) const;
+  [[nodiscard]] search::SettingDigests& digests() { return digests_; }
   // Without a refresh.
   [[nodiscard]] search::Indexes& indexes() { return indexes_; }
   [[nodiscard]] LongSearches& long_searches() { return long_searches_; }
@@ -61,7 +68,8 @@ class IndexUpkeep {
                                          resp::Arguments arguments);
   // True if it opens a cursor, or needs one that this node lacks: cursors are kept at the leader,
   // so that a client finds them through any node. Also true for FT.INFO: the leader answers for
-  // nodes that are still building, so its progress says whether every node can answer.
+  // nodes that are still building, so its progress says whether every node can answer. And true for
+  // any search among several shards, as only leaders have links.
   [[nodiscard]] bool needs_leader(const Session& session, const Command& command,
                                   resp::Arguments arguments);
   // The same for one command, as inside a script.
@@ -94,10 +102,12 @@ class IndexUpkeep {
   const search::NamedIndex* first_unready_index(const Session& session, const Command& command,
                                                 resp::Arguments arguments);
   template <class Arguments>
-  const search::NamedIndex* unready_index_of(const Command& command, const Arguments& arguments);
+  const search::NamedIndex* unready_index_of(const Session& session, const Command& command,
+                                             const Arguments& arguments);
 
   TaskContext& task_;
   search::Indexes indexes_;
+  search::SettingDigests digests_;
   LongSearches long_searches_{task_};
   bool is_linking_ = false;
   const storage::Keyspace* keyspace_ = nullptr;  // only compared

@@ -10,19 +10,23 @@ namespace {
 
 constexpr int64_t kSearchSliceUs = 1000;
 
+bool needs_slice(const SlicedQuery& job) { return !job.is_done() && !job.awaits_shard(); }
+
 }  // namespace
 
 void LongSearches::Discard::operator()(SlicedQuery* job) const {
   std::unique_ptr<SlicedQuery> owned(job);
-  const std::shared_ptr<Jobs> jobs = discarded.lock();
-  if (jobs != nullptr && owned->release()) jobs->push_back(std::move(owned));
+  const std::shared_ptr<Ledger> jobs = ledger.lock();
+  if (jobs == nullptr) return;
+  --jobs->owned;
+  if (owned->release()) jobs->discarded.push_back(std::move(owned));
 }
 
 // Many clients may begin a long search in one turn, so only the first of them gets a whole slice.
 void LongSearches::begin(const std::shared_ptr<SlicedQuery>& job) {
   TimeSlice slice(task_.budget, running_.empty() ? kSearchSliceUs : kSearchSliceUs / 20);
   job->work(&slice);
-  if (!job->is_done()) running_.push_front(job);  // it may be nearly done
+  if (needs_slice(*job)) running_.push_front(job);  // it may be nearly done
 }
 
 void LongSearches::tick() {
@@ -38,17 +42,17 @@ void LongSearches::tick() {
     const std::shared_ptr<SlicedQuery> job = running_.front().lock();
     running_.pop_front();
     if (job != nullptr) job->work(&slice);
-    if (job != nullptr && !job->is_done()) running_.push_back(job);
+    if (job != nullptr && needs_slice(*job)) running_.push_back(job);
     if (slice.over_now()) break;
   }
-  for (TimeSlice slice(task_.budget, kSearchSliceUs); !discarded_->empty();) {
-    if (!discarded_->back()->release()) discarded_->pop_back();
+  for (TimeSlice slice(task_.budget, kSearchSliceUs); !ledger_->discarded.empty();) {
+    if (!ledger_->discarded.back()->release()) ledger_->discarded.pop_back();
     if (slice.over_now()) break;
   }
 }
 
 bool LongSearches::free_one(int64_t least_idle_us) {
-  if (discarded_->empty()) {
+  if (ledger_->discarded.empty()) {
     const auto idle_since = [](const auto& each) {
       return each.second.job == nullptr ? INT64_MAX : each.second.idle_since_us;
     };
@@ -59,9 +63,9 @@ bool LongSearches::free_one(int64_t least_idle_us) {
     cursors_.erase(oldest);
     ++task_.statistics.evicted_cursors;
   }
-  if (discarded_->empty()) return true;
-  while (discarded_->back()->release()) base::keep_alive();
-  discarded_->pop_back();
+  if (ledger_->discarded.empty()) return true;
+  while (ledger_->discarded.back()->release()) base::keep_alive();
+  ledger_->discarded.pop_back();
   return true;
 }
 

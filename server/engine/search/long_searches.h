@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/engine/search/sliced_query.h"
@@ -45,15 +46,20 @@ class LongSearches {
   // When the last owner drops the job, it is freed in slices.
   template <class Job>
   std::shared_ptr<Job> share(std::unique_ptr<Job> job) {
-    return {job.release(), Discard{discarded_}};
+    ++ledger_->owned;
+    return {job.release(), Discard{ledger_}};
   }
   // Gives it a first slice. If that is not enough, it gets more for as long as it has an owner.
   void begin(const std::shared_ptr<SlicedQuery>& job);
+  // See SlicedQuery::awaits_shard().
+  void resume(std::weak_ptr<SlicedQuery> job) { running_.push_back(std::move(job)); }
 
   // REQUIRES: the indexes have followed the keyspace. See Node::tick() and Node::tick_wanted().
   void tick();
-  [[nodiscard]] bool tick_wanted() const { return !running_.empty() || !discarded_->empty(); }
-  [[nodiscard]] bool holds_memory() const { return tick_wanted() || !cursors_.empty(); }
+  [[nodiscard]] bool tick_wanted() const {
+    return !running_.empty() || !ledger_->discarded.empty();
+  }
+  [[nodiscard]] bool holds_memory() const { return tick_wanted() || ledger_->owned != 0; }
 
   // Frees a search that has ended, or else the cursor that has been idle longest, if that is at
   // least so long. False: there is neither.
@@ -64,15 +70,19 @@ class LongSearches {
   [[nodiscard]] size_t count_cursors(std::string_view index) const;
 
  private:
-  using Jobs = std::vector<std::unique_ptr<SlicedQuery>>;
+  // Of the jobs that share() has had.
+  struct Ledger {
+    size_t owned = 0;
+    std::vector<std::unique_ptr<SlicedQuery>> discarded;
+  };
   struct Discard {
     void operator()(SlicedQuery* job) const;
 
-    std::weak_ptr<Jobs> discarded;  // a session may outlive this object
+    std::weak_ptr<Ledger> ledger;  // a session may outlive this object
   };
 
   TaskContext& task_;
-  const std::shared_ptr<Jobs> discarded_ = std::make_shared<Jobs>();
+  const std::shared_ptr<Ledger> ledger_ = std::make_shared<Ledger>();
   std::deque<std::weak_ptr<SlicedQuery>> running_;  // they take turns
   std::map<uint64_t, Cursor> cursors_;
   int64_t swept_us_ = 0;

@@ -24,6 +24,8 @@ class SlicedQuery {
   // The reply is complete, or there is an error.
   [[nodiscard]] bool is_done() const { return is_complete_ || !status().ok(); }
   [[nodiscard]] const absl::Status& status() const { return budget_.status(); }
+  // It has paused for another shard, and needs no slice until LongSearches::resume().
+  [[nodiscard]] virtual bool awaits_shard() const { return false; }
   [[nodiscard]] int64_t worked_us() const { return worked_us_; }
 
   // Frees a little. True: there is more. Nothing else may be done with the job afterwards.

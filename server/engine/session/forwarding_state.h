@@ -16,6 +16,7 @@ namespace kvorum::server {
 class CallReport;
 class RemoteClient;
 class ReplyRecorder;
+struct ShardPart;
 
 // The state of a session's oldest forwarded command, if that blocks at the leader.
 struct LeaderWait {
@@ -42,7 +43,10 @@ struct ForwardingState {
 
 // At the leader, in a session that stands for a client of another node.
 struct ProxyState {
-  RemoteClient* client = nullptr;  // null: the session is this node's own
+  [[nodiscard]] bool is_for_other_node() const { return client != nullptr || part != nullptr; }
+
+  RemoteClient* client = nullptr;  // of a member of this cluster
+  ShardPart* part = nullptr;       // or of a shard's leader, which may be this node
   storage::RecordSource source;    // how a record names its current command
   uint16_t databases = 0;          // the option at the client's node; 0: not known
   ReplyRecorder* reply_recorder = nullptr;

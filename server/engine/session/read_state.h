@@ -33,6 +33,7 @@ struct ReadWait {
   uint64_t withdrawal_marker = 0;
 };
 
+class GatheredParts;
 class PatternJob;
 
 struct ReadState {
@@ -40,6 +41,7 @@ struct ReadState {
   void command_done() {
     if (wait) wait.reset();
     if (patterns != nullptr) patterns.reset();
+    if (parts != nullptr) parts.reset();
   }
   void see(storage::Position position) { seen = std::max(seen, position); }
 
@@ -49,6 +51,8 @@ struct ReadState {
   storage::Position seen;
   std::optional<ReadWait> wait;
   std::shared_ptr<PatternJob> patterns;  // of the search that is about to run
+  std::shared_ptr<GatheredParts> parts;  // the same, among several shards
+  bool searches_shards = false;          // the newest command does, here or through the leader
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
   // At a leader: a majority has answered since the commands up to this one arrived.

@@ -75,13 +75,16 @@ void shard_drain_command(CommandContext& context) {
   if (read_named_shards(context, names, request)) run_at_all_shards(context, std::move(request));
 }
 
-// SHARD ALIGN
+// SHARD ALIGN [INDEXES]
 void shard_align_command(CommandContext& context) {
+  const bool only_indexes =
+      context.arguments.size() == 3 && is_word(context.arguments[2], "INDEXES");
+  if (context.arguments.size() > 2 && !only_indexes) return context.reply.error(kSyntaxError);
   const storage::ShardMap* const map = map_of_deployment(context);
   if (map == nullptr) return;
   if (map->shards[map->self].removed())
     return context.reply.error("ERR send SHARD ALIGN to a shard that stays");
-  run_at_all_shards(context, {.kind = RequestKind::kAlign});
+  run_at_all_shards(context, {.kind = RequestKind::kAlign, .only_indexes = only_indexes});
 }
 
 // SHARD STOP

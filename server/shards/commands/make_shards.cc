@@ -79,6 +79,7 @@ uint64_t deliver_from_shard(Node& node, std::string_view channel, std::string_vi
 std::unique_ptr<ShardInterface> make_shards(Node& node) {
   Cluster& cluster = cluster_of(node);
   return std::make_unique<Shards>(ShardContext{
+      .node = node,
       .task = node.tasks(),
       .cluster = cluster,
       .commands = node.commands(),

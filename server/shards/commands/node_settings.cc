@@ -18,8 +18,10 @@
 #include "server/engine/option_changes.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/script_numbers.h"
+#include "server/engine/search/index_upkeep.h"
 #include "server/engine/shared_options.h"
 #include "server/shards/commands/copied_password.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/collection.h"
 
@@ -52,6 +54,11 @@ class NodeSettings final : public OwnSettings {
   }
   SettingDigests digests() override;
   absl::Status take(const ShardSettings& wanted, OldLogins logins) override;
+  std::string read_indexes() override { return search::encode_search_settings(node_.keyspace()); }
+  uint64_t digest_of_indexes() override {
+    return node_.index_upkeep().digests().of_indexes(node_.keyspace());
+  }
+  absl::Status take_indexes(std::string_view wanted) override;
   std::optional<SettingValues> read_users() override;
   bool put_users(const SettingValues& wanted) override;
   bool has_withdrawn_login(std::string_view name, std::string_view rules) override {
@@ -168,8 +175,10 @@ SettingDigests NodeSettings::digests() {
     functions_digest_ = digest_of_all(functions());
   }
   const SettingValues of_members = replication();
+  const uint64_t of_dictionaries = node_.index_upkeep().digests().of_dictionaries(node_.keyspace());
   return {users_digest_, functions_digest_, digest_of_all(options()),
-          of_members.empty() ? "" : digest_of_all(of_members)};
+          of_members.empty() ? "" : digest_of_all(of_members),
+          base::concat(digest_of_indexes() ^ of_dictionaries)};
 }
 
 std::optional<std::string> NodeSettings::find_weaker_user(const SettingValues& model) {
@@ -211,6 +220,24 @@ absl::Status NodeSettings::take(const ShardSettings& wanted, OldLogins logins) {
   node_.access().refresh();
   node_.keys().changes().seal();
   return status.ok() ? status : absl::OutOfRangeError(status.message());
+}
+
+absl::Status NodeSettings::take_indexes(std::string_view wanted) {
+  if (!may_write_settings(node_)) return absl::UnavailableError("its leader cannot write its log");
+  const bool may_have_indexes = node_.cluster_status().version >= storage::kSearchOptionsVersion;
+  KeyChanges& changes = node_.keys().changes();
+  bool differs = false;
+  const bool is_readable =
+      search::take_search_settings(node_.keyspace(), wanted, [&](const storage::Effect& effect) {
+        differs = true;
+        if (!may_have_indexes) return;
+        changes.apply_here(effect);
+        changes.seal();
+      });
+  if (!is_readable) return absl::InvalidArgumentError("it cannot read the indexes");
+  return may_have_indexes || !differs
+             ? absl::OkStatus()
+             : absl::FailedPreconditionError("its format has no indexes: see MEMBER UPGRADE");
 }
 
 bool NodeSettings::put_users(const SettingValues& wanted) {

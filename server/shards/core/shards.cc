@@ -21,22 +21,26 @@ bool is_flush(const Command& command) {
   return command.name == "flushall" || command.name == "flushdb";
 }
 
-// Several shards have no indexes. Listing and dropping them is how an operator prepares for that.
-bool needs_index(const Command& command) {
-  return command.group == "search" && command.name != "ft._list" &&
-         !command.name.contains("drop") && !command.name.contains("aliasdel");
+// Among several shards it would wait for the others, which a script or transaction cannot.
+bool asks_all_shards(const Command& command) {
+  return command.group == "search" && command.keys.first == 0 &&
+         (command.flags & (command_flag::kUsesIndex | command_flag::kWrite));
 }
 
-bool needs_index(const Session& session, const Command& command) {
-  if (!(command.flags & command_flag::kExec)) return needs_index(command);
-  return std::ranges::any_of(session.multi.queued,
-                             [](const QueuedCommand& each) { return needs_index(*each.command); });
+bool asks_all_shards_in_transaction(const Session& session, const Command& command) {
+  return (command.flags & command_flag::kExec) &&
+         std::ranges::any_of(
+             session.multi.queued, asks_all_shards,
+             [](const QueuedCommand& each) -> const Command& { return *each.command; });
 }
 
 // A flush waits too: it must not delete arriving keys, and skipping them would let them survive it.
-bool meets_arrival(const storage::ShardMap& map, const Session& session, const Command& command,
-                   std::optional<size_t> slot) {
+// So does a change of an index, as FT.DROPINDEX deletes keys. A search's part waits only for as
+// long as the slots are expected.
+bool meets_arrival(const storage::ShardMap& map, const ShardStatus& status, const Session& session,
+                   const Command& command, std::optional<size_t> slot) {
   if (!map.arrival.has_value()) return false;
+  if (session.proxy.part != nullptr) return status.awaits_slots || !reads_all_shards(command);
   if (is_flush(command) || (slot.has_value() && map.arrival->slots[*slot])) return true;
   return (command.flags & command_flag::kExec) &&
          std::ranges::any_of(session.multi.queued,
@@ -109,7 +113,7 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
   SlotOfCall call = slot_of_call(context_.commands, session, {command, arguments});
   if (call.refusal) {
     refusal = std::move(call.refusal);
-  } else if (meets_arrival(*state_.map(), session, command, call.slot)) {
+  } else if (meets_arrival(*state_.map(), context_.status, session, command, call.slot)) {
     refusal = {RefusalKind::kTryAgain,
                "Slots are moving to this shard, and the sender has not handed them over yet"};
   } else if (!call.slot.has_value() || state_.owns(*call.slot)) {
@@ -135,7 +139,7 @@ Refusal Shards::guard(const Session& session, const Command& command, resp::Argu
   if (const std::string_view error = state_.key_refusal(); !error.empty())
     return other_refusal(is_about_data(session, command) ? error : "");
   if (state_.map() != nullptr && !has_one_plain_key(session, command) &&
-      (needs_index(session, command) ||
+      (asks_all_shards_in_transaction(session, command) ||
        slot_of_call(context_.commands, session, {command, arguments}).refusal)) {
     ++counters_.would_refuse;
   }
@@ -145,6 +149,16 @@ Refusal Shards::guard(const Session& session, const Command& command, resp::Argu
 void Shards::pass_on(std::string_view channel, std::string_view message, const MessageId& id,
                      storage::Lsn gate) {
   if (leader() != nullptr) leader_->relay().pass_on(channel, message, id, gate);
+}
+
+std::shared_ptr<GatheredParts> Shards::gather(const Session& session, resp::Arguments arguments) {
+  return leader() == nullptr ? nullptr : leader_->search().gather(session, arguments);
+}
+
+bool Shards::change_everywhere(const Session& session, resp::Arguments arguments,
+                               std::function<void(std::string)> done) {
+  if (leader() != nullptr) leader_->search().change_everywhere(session, arguments, std::move(done));
+  return leader_ != nullptr;
 }
 
 // --- Time.
@@ -188,7 +202,9 @@ bool Shards::tick() {
   return more;
 }
 
-bool Shards::tick_wanted() const { return leader_ != nullptr && leader_->has_work(); }
+bool Shards::tick_wanted() const {
+  return leader_ != nullptr && (leader_->has_work() || leader_->search().tick_wanted());
+}
 
 // At the leader, no command runs between a change of its slots and this.
 void Shards::tell_clients() {
@@ -230,6 +246,7 @@ void Shards::update_holds() {
 void Shards::end_turn() {
   dismiss_former_leader();
   const bool leads = leader_ != nullptr;
+  context_.status.has_parts_to_serve &= leads;
   if (leads && leader_->is_urgent()) {
     leader_->advance();
     has_unsent_messages_ = true;

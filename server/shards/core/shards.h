@@ -28,6 +28,9 @@ class Shards final : public ShardInterface {
   Refusal guard(const Session& session, const Command& command, resp::Arguments arguments) override;
   void pass_on(std::string_view channel, std::string_view message, const MessageId& id,
                storage::Lsn gate) override;
+  std::shared_ptr<GatheredParts> gather(const Session& session, resp::Arguments arguments) override;
+  bool change_everywhere(const Session& session, resp::Arguments arguments,
+                         std::function<void(std::string)> done) override;
 
   void keyspace_changed() override { state_.refresh(); }
   void options_changed() override { state_.refresh(); }

@@ -54,7 +54,9 @@ void append(const Figures& figures, std::string& out) {
 Figures read_figures(FieldReader& fields) {
   Figures figures{fields.number(), fields.number(), fields.number<uint8_t>(100),
                   fields.number<uint32_t>()};
-  for (std::string& digest : figures.settings) digest = fields.text();
+  for (std::string& digest : figures.settings) {
+    if (&digest != &figures.settings.back() || !fields.rest().empty()) digest = fields.text();
+  }
   return figures;
 }
 
@@ -99,6 +101,7 @@ void append_needs(const Needs& needs, std::string& out) {
   append_sized(pack_settings(needs.digests), out);
   append_sized(needs.shortest_numbers ? kShortestNumbers : "", out);
   append_varint(static_cast<uint8_t>(needs.most_eviction), out);
+  append_varint(needs.indexes, out);
 }
 
 Needs read_needs(FieldReader& fields) {
@@ -113,6 +116,7 @@ Needs read_needs(FieldReader& fields) {
   needs.shortest_numbers = fields.text() == kShortestNumbers;
   needs.most_eviction =
       storage::EvictionScope{fields.number(static_cast<uint8_t>(needs.most_eviction))};
+  if (!fields.rest().empty()) needs.indexes = fields.number();
   return needs;
 }
 
@@ -159,6 +163,7 @@ void append(const Order& order, std::string& out) {
   const auto& [users, functions, options, replication] = order.settings;
   for (const SettingValues* part : {&users, &functions, &options, &replication})
     append_sized(pack_settings(*part), out);
+  append_sized(order.indexes, out);
 }
 
 Order read_order(FieldReader& fields) {
@@ -169,6 +174,7 @@ Order read_order(FieldReader& fields) {
   order.drains = fields.flag();
   order.settings = {read_settings(fields, /*of_users=*/true), read_settings(fields),
                     read_settings(fields), read_settings(fields)};
+  if (!fields.rest().empty()) order.indexes = base::copy_of_long(fields.text());
   const bool aligns = order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome;
   fields.require(!aligns || !order.settings.users.empty());
   return order;
@@ -177,6 +183,74 @@ Order read_order(FieldReader& fields) {
 void append(const ChangedUsers& changed, std::string& out) {
   append_user_histories(changed.histories, out);
   append_sized(pack_settings(changed.rules), out);
+}
+
+void append(const PartRequest& request, std::string& out) {
+  append_varint(request.call, out);
+  append_varint(std::to_underlying(request.kind), out);
+  if (request.kind != PartRequest::Kind::kRun) return;
+  const PartCommand& command = request.command;
+  append_varint(command.words.size(), out);
+  for (base::LongLoop loop; const std::string& word : command.words) {
+    append_sized(word, out);
+    loop.step_over(word.size());
+  }
+  append_sized(command.user, out);
+  append_varint(command.protocol == resp::Protocol::kResp3 ? 1 : 0, out);
+  append_varint(command.no_touch ? 1 : 0, out);
+  append_varint(static_cast<uint64_t>(command.defaults.dialect), out);
+  append_varint(std::to_underlying(command.defaults.scoring), out);
+  append_varint(command.defaults.timeout_ms, out);
+  append_varint(command.defaults.shortest_affix, out);
+  append_sized(command.counts, out);
+  append_sized(command.index, out);
+}
+
+PartRequest read_part_request(FieldReader& fields) {
+  using Kind = PartRequest::Kind;
+  PartRequest request{fields.number(), Kind{fields.number(std::to_underlying(Kind::kTakeTurn))}};
+  if (request.kind != Kind::kRun) return request;
+  PartCommand& command = request.command;
+  base::LongLoop loop;
+  for (size_t left = fields.number(); left > 0 && fields.ok(); --left)
+    loop.step_over(command.words.emplace_back(fields.text()).size());
+  fields.require(command.words.size() >= 2);
+  command.user = fields.text();
+  command.protocol = fields.flag() ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
+  command.no_touch = fields.flag();
+  command.defaults = {
+      fields.number(4),
+      search::Scoring{fields.number(std::to_underlying(search::Scoring::kDocScore))},
+      fields.number(), fields.number()};
+  command.counts = fields.text();
+  command.index = fields.text();
+  return request;
+}
+
+void append(const PartReply& reply, std::string& out) {
+  append_varint(reply.call, out);
+  append_varint(std::to_underlying(reply.outcome), out);
+  append_varint(reply.slots.size(), out);
+  for (const auto [first, last] : reply.slots) {
+    append_varint(first, out);
+    append_varint(last - first, out);
+  }
+  append_varint(reply.digest, out);
+  append_sized(reply.bytes, out);
+  append_varint(reply.has_more_pieces ? 1 : 0, out);
+}
+
+PartReply read_part_reply(FieldReader& fields) {
+  PartReply reply{fields.number(),
+                  PartOutcome{fields.number(std::to_underlying(PartOutcome::kWasDone))}};
+  for (size_t left = fields.number(storage::kHashSlots); left > 0 && fields.ok(); --left) {
+    const size_t first = fields.number(storage::kHashSlots - 1);
+    reply.slots.push_back({first, first + fields.number(storage::kHashSlots - 1 - first)});
+  }
+  reply.digest = fields.number();
+  reply.bytes = fields.text();
+  reply.has_more_pieces = fields.flag();
+  return reply;
 }
 
 Message read_message(FieldReader& fields) {
@@ -213,6 +287,10 @@ Message read_message(FieldReader& fields) {
       return ChangedUsers{read_user_histories(fields), read_settings(fields)};
     case 14:
       return Missed{fields.number<int64_t>(INT64_MAX / 4)};
+    case 15:
+      return read_part_request(fields);
+    case 16:
+      return read_part_reply(fields);
     default:
       return Unknown();
   }

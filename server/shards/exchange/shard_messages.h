@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "resp/reply_writer.h"
+#include "server/engine/search/shard_parts.h"
 #include "server/engine/session/message_id.h"
 #include "server/shards/exchange/user_history.h"
 #include "server/shards/state/shard_settings.h"
@@ -92,6 +94,7 @@ struct Needs {
   SettingValues rules = {}, digests = {};
   bool shortest_numbers = false;  // script-numbers
   storage::EvictionScope most_eviction = storage::EvictionScope::kAllKeys;
+  uint64_t indexes = 0;  // OwnSettings::digest_of_indexes()
 };
 
 // Follows a Status that shows the attempt. The receiver answers when it is free.
@@ -135,7 +138,8 @@ struct Order {
     kStop = 2,
     kBackUp = 3,
     kAlign = 4,
-    kWelcome = 5
+    kWelcome = 5,
+    kAlignIndexes = 6,
   };
   struct Move {
     storage::ShardId receiver{};
@@ -149,6 +153,8 @@ struct Order {
   std::vector<Move> moves = {};
   bool drains = false;          // for kMove
   ShardSettings settings = {};  // for kAlign and kWelcome
+  // For those and kAlignIndexes: OwnSettings::read_indexes(). Empty from an older build.
+  std::string indexes = {};
 };
 
 // The users that have changed in this deployment. It replaces the link's earlier one.
@@ -158,10 +164,49 @@ struct ChangedUsers {
   bool operator==(const ChangedUsers&) const = default;
 };
 
+// --- A part of a search command (server/shards/search/). All its messages take one link, and
+// `call` is its number at the asking leader.
+
+// A client's command, with what the other shard has to know of that client.
+struct PartCommand {
+  std::vector<std::string> words;
+  std::string user;
+  resp::Protocol protocol = resp::Protocol::kResp2;
+  bool no_touch = false;
+  // See ShardPart.
+  search::QueryDefaults defaults = {};
+  std::string counts = {}, index = {};
+};
+
+// Each but kEnd gets one reply, before which only kEnd may follow it.
+struct PartRequest {
+  enum class Kind : uint8_t {
+    kRun = 0,
+    kNextPage = 1,
+    kEnd = 2,
+    kTakeTurn = 3,  // is answered when all earlier calls of this kind have ended
+  };
+
+  uint64_t call = 0;
+  Kind kind = Kind::kRun;
+  PartCommand command = {};  // for kRun
+};
+
+// A long reply comes in pieces, so that other messages can pass it. Each has all fields.
+struct PartReply {
+  uint64_t call = 0;
+  PartOutcome outcome = PartOutcome::kLastPage;
+  // Of the moment when the command ran.
+  std::vector<storage::SlotRange> slots = {};
+  uint64_t digest = 0;     // search::SettingDigests::of_index()
+  std::string bytes = {};  // RESP
+  bool has_more_pieces = false;
+};
+
 // The index is the first byte of the encoding.
-using Message =
-    std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question, MoveBegin, MovePart,
-                 MoveEnd, MoveProgress, MoveRefusal, Order, ChangedUsers, Missed>;
+using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question,
+                             MoveBegin, MovePart, MoveEnd, MoveProgress, MoveRefusal, Order,
+                             ChangedUsers, Missed, PartRequest, PartReply>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // nullopt: malformed. Bytes after the known fields are ignored.

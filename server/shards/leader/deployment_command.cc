@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/host/link_protocol.h"
 #include "storage/shards/slot_balance.h"
 
 namespace kvorum::server {
@@ -21,6 +22,7 @@ DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
   steps_ = request_.kind == kMove      ? move_slots()
            : request_.kind == kRemove  ? remove_shards()
            : request_.kind == kBackUp  ? back_up()
+           : request_.only_indexes     ? send_settings(Order::Kind::kAlignIndexes)
            : request_.kind == kAlign   ? send_settings(Order::Kind::kAlign)
            : request_.kind == kWelcome ? send_settings(Order::Kind::kWelcome)
                                        : round(Order::Kind::kStop);
@@ -152,7 +154,10 @@ base::Steps DeploymentCommand::send_settings(Order::Kind kind) {
   if (kind == Order::Kind::kAlign && !parts_.context.settings->members_agree())
     co_return fail("TRYAGAIN",
                    "The nodes of this shard differ in requirepass, counting those that are down");
-  settings_ = parts_.context.settings->read();
+  if (kind != Order::Kind::kAlignIndexes) settings_ = parts_.context.settings->read();
+  indexes_ = parts_.context.settings->read_indexes();
+  if (indexes_.size() > kShardLinks.max_message_bytes / 2)
+    co_return fail("ERR", "the indexes and dictionaries are too long to be copied to a shard");
   // No other shard may get a right that is then undone here.
   for (const storage::Lsn read_at = task_.log.last().lsn; task_.log.commit().lsn < read_at;)
     co_await std::suspend_always();
@@ -178,7 +183,7 @@ base::Steps DeploymentCommand::round(Order::Kind kind) {
 Order DeploymentCommand::order_for(const Participant& each) const {
   const bool drains =
       kind_ == Order::Kind::kMove && std::ranges::count(request_.named, each.shard.id) > 0;
-  return {number_, deployment_, kind_, request_.path, each.moves, drains, settings_};
+  return {number_, deployment_, kind_, request_.path, each.moves, drains, settings_, indexes_};
 }
 
 void DeploymentCommand::keep_asking(Participant& each) {

@@ -24,6 +24,7 @@ struct DeploymentRequest {
   Kind kind = Kind::kMove;
   std::vector<storage::ShardId> named = {};  // to drain or to remove
   bool dry_run = false;
+  bool only_indexes = false;  // for kAlign
   std::string path = {};
   std::shared_ptr<ShardOutcome> outcome = std::make_shared<ShardOutcome>();
 };
@@ -79,6 +80,7 @@ class DeploymentCommand {
   shard_link::Order::Kind kind_ = shard_link::Order::Kind::kReport;  // of this round
   uint64_t number_ = task_.host.random();
   bool has_begun_ = false;  // some shard may have done its part
+  std::string indexes_;
   ShardSettings settings_;
   base::Steps steps_;
 };

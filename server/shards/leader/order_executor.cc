@@ -50,7 +50,8 @@ void OrderExecutor::carry_out(Pending& pending) {
     *result = "";
   } else if (order.kind == Order::Kind::kBackUp) {
     back_up(order.path, result);
-  } else if (order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome) {
+  } else if (order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome ||
+             order.kind == Order::Kind::kAlignIndexes) {
     align(pending);
   } else if (!parts_.keeper.may_change()) {
     // It does not wait: the order could then take effect long after its command has failed.
@@ -65,6 +66,19 @@ void OrderExecutor::carry_out(Pending& pending) {
   }
 }
 
+absl::Status OrderExecutor::take_settings(const Order& order) const {
+  OwnSettings& own = *parts_.context.settings;
+  const bool only_indexes = order.kind == Order::Kind::kAlignIndexes;
+  if (only_indexes ? order.indexes.empty() : order.settings.users.empty())
+    return absl::FailedPreconditionError("the asked shard was removed");
+  // The indexes come first: if their records fill the log, the next try finds them equal.
+  absl::Status status = order.indexes.empty() ? absl::OkStatus() : own.take_indexes(order.indexes);
+  if (only_indexes || absl::IsUnavailable(status)) return status;
+  absl::Status of_others = own.take(
+      order.settings, order.kind == Order::Kind::kWelcome ? OldLogins::kEnd : OldLogins::kStay);
+  return of_others.ok() ? status : of_others;
+}
+
 void OrderExecutor::align(Pending& pending) const {
   const TaskContext& task = parts_.context.task;
   const bool welcomes = pending.order.kind == Order::Kind::kWelcome;
@@ -73,12 +87,7 @@ void OrderExecutor::align(Pending& pending) const {
     const bool keeps_own =
         welcomes && (parts_.state.map()->drained || kept_slots(*parts_.state.map()).any());
     if (welcomes) parts_.keeper.change([](storage::ShardMap& next) { next.drained = false; });
-    const ShardSettings& settings = pending.order.settings;
-    status = keeps_own ? absl::OkStatus()
-             : settings.users.empty()
-                 ? absl::FailedPreconditionError("the asked shard was removed")
-                 : parts_.context.settings->take(settings,
-                                                 welcomes ? OldLogins::kEnd : OldLogins::kStay);
+    status = keeps_own ? absl::OkStatus() : take_settings(pending.order);
     // What a new shard had before it was added is no state of the deployment's users.
     if (welcomes && !keeps_own && !absl::IsUnavailable(status))
       forget_user_histories(parts_.context.task);

@@ -39,6 +39,7 @@ class OrderExecutor {
   };
 
   void carry_out(Pending& pending);
+  [[nodiscard]] absl::Status take_settings(const shard_link::Order& order) const;
   void align(Pending& pending) const;
   [[nodiscard]] std::string queue_moves(const shard_link::Order& order);
   void back_up(const std::string& path, const Result& result) const;

@@ -163,6 +163,7 @@ bool ShardLeader::tick() {
   orders_.tick();
   user_exchange_.tick();
   relay_.tick();
+  search_.tick();
   deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
@@ -176,8 +177,8 @@ bool ShardLeader::tick() {
 
 bool ShardLeader::end_turn() {
   inbox_.end_turn();
-  const bool has_sent = relay_.end_turn();
-  return hand_over_.end_turn() || has_sent;
+  const bool has_sent_parts = search_.end_turn(), has_sent = relay_.end_turn();
+  return hand_over_.end_turn() || has_sent || has_sent_parts;
 }
 
 void ShardLeader::handle_status_and_offer(ShardLink& from) {
@@ -252,7 +253,10 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
     if (from->known()) pass_answer(from->status, *answer);
   } else if (auto* const order = std::get_if<shard_link::Order>(&*message)) {
-    if (is_removed(from->status.sender.id, state_.map())) order->settings = {};  // they may be old
+    if (is_removed(from->status.sender.id, state_.map())) {  // its settings may be old
+      order->settings = {};
+      order->indexes.clear();
+    }
     orders_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
       // The asker needs the whole current map, and not every change causes a status.
       to->send(encode(*keeper_.status()));
@@ -267,6 +271,10 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
     inbox_.receive(*from, std::move(*published));
   } else if (const auto* const missed = std::get_if<shard_link::Missed>(&*message)) {
     inbox_.receive(*from, *missed);
+  } else if (auto* const request = std::get_if<shard_link::PartRequest>(&*message)) {
+    search_.receive(*from, std::move(*request));
+  } else if (auto* const piece = std::get_if<shard_link::PartReply>(&*message)) {
+    search_.receive(*from, std::move(*piece));
   } else if (const auto* const begin = std::get_if<shard_link::MoveBegin>(&*message)) {
     receiver_.receive(*from, *begin);
     has_heard_ = true;

@@ -21,6 +21,7 @@
 #include "server/shards/moves/key_sweeper.h"
 #include "server/shards/moves/move_receiver.h"
 #include "server/shards/moves/move_sender.h"
+#include "server/shards/search/shard_search.h"
 
 namespace kvorum::server {
 
@@ -66,7 +67,9 @@ class ShardLeader {
   ShardLinks& links() { return links_; }
   MessageRelay& relay() { return relay_; }
   MessageHandOver& hand_over() { return hand_over_; }
-  // Moves published messages on. True if it may have given something to a link.
+  ShardSearch& search() { return search_; }
+  // Moves published messages and the parts of searches on. True if it may have given something to a
+  // link.
   bool end_turn();
 
   // --- See LeaderConnections::Events. They make no record, as they may run inside REPLCONF.
@@ -100,6 +103,7 @@ class ShardLeader {
   KeySweeper sweeper_{parts_};
   OrderExecutor orders_{parts_};
   UserExchange user_exchange_{parts_};
+  ShardSearch search_{parts_, [this](const storage::Shard& shard) { return why_no_link(shard); }};
   std::list<DeploymentCommand> deployment_commands_;
   std::set<storage::ShardId> malformed_from_;  // their last link was closed by refuse_malformed()
   bool move_has_spread_ = false;

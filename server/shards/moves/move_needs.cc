@@ -59,6 +59,7 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
   shard_link::Needs needs{context.cluster.version(), task.clock.now_ms(),
                           task.options.shard_pause_ms};
   needs.shortest_numbers = script_numbers(task) == kShortestNumbers;
+  needs.indexes = context.settings->digest_of_indexes();
   ShardSettings own = context.settings->read();
   for (const auto& [name, rules] : own.users) needs.users.push_back(name);
   for (const auto& [name, code] : own.functions) needs.libraries.push_back(name);
@@ -77,6 +78,9 @@ std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
   if (needs.version > context.cluster.version())
     return unmet_need("lacks the format version", std::to_string(needs.version), "");
   if (auto failure = find_unmet_setting(context, needs)) return failure;
+  // Not final: a change of an index may be on its way to the shards.
+  if (needs.indexes != context.settings->digest_of_indexes())
+    return storage::MoveFailure{"the receiver has other search indexes: see SHARD ALIGN INDEXES"};
   // Expiry times travel unchanged.
   const int64_t ahead_ms = context.task.clock.now_ms() - needs.time_ms;
   const int64_t limit_ms = context.task.options.max_clock_drift_ms;

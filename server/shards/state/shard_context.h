@@ -17,11 +17,13 @@
 namespace kvorum::server {
 
 class Eviction;
+class Node;
 class Users;
 
 struct ShardContext {
   [[nodiscard]] uint64_t now_s() const { return static_cast<uint64_t>(task.clock.now_ms()) / 1000; }
 
+  Node& node;  // only for running the parts of search commands
   TaskContext& task;
   const ClusterView& cluster;
   const CommandLookup& commands;

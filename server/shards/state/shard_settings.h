@@ -21,10 +21,11 @@ struct ShardSettings {
   SettingValues replication = {};
 };
 
-// One for each part of ShardSettings, in that order. Empty: it is not known, or not to be compared.
-using SettingDigests = std::array<std::string, 4>;
-inline constexpr std::array<std::string_view, 4> kSettingParts = {"users", "functions", "options",
-                                                                  "replication"};
+// One for each part of ShardSettings, in that order, and one for OwnSettings::read_indexes().
+// Empty: it is not known, or not to be compared.
+using SettingDigests = std::array<std::string, 5>;
+inline constexpr std::array<std::string_view, 5> kSettingParts = {"users", "functions", "options",
+                                                                  "replication", "indexes"};
 
 // What becomes of the connections of a user whose rules change.
 enum class OldLogins : uint8_t { kStay, kEnd };
@@ -39,6 +40,13 @@ class OwnSettings {
   // Replaces this shard's settings through its log. kUnavailable: call it again. kOutOfRange: it
   // has taken all but the options that do not fit its members.
   [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted, OldLogins logins) = 0;
+  // The search indexes, with aliases, synonyms and dictionaries (storage/search/parts/). They may
+  // be too long to read for each move.
+  [[nodiscard]] virtual std::string read_indexes() = 0;
+  // Without the dictionaries. 0: it has no index.
+  [[nodiscard]] virtual uint64_t digest_of_indexes() = 0;
+  // As take().
+  [[nodiscard]] virtual absl::Status take_indexes(std::string_view wanted) = 0;
   // nullopt: they cannot be changed now, or the members differ in requirepass.
   [[nodiscard]] virtual std::optional<SettingValues> read_users() = 0;
   // Replaces the users, in the open record. False: it keeps its own. REQUIRES: read_users() has

@@ -10,6 +10,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/links/plain_links.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/table.h"
 #include "storage/shards/slot_moves.h"
@@ -155,8 +156,9 @@ std::string ShardState::obstacle(bool of_several) const {
     return "it follows a source: end that by REPLICAOF NO ONE";
   if (membership.divergence == replication::Divergence::kMerge) return "it has divergence merge";
   if (!of_several) return {};
-  if (storage::find_index_definitions(task.keyspace()) != nullptr)
-    return "it has search indexes, and shards have none: FT.DROPINDEX";
+  if (storage::find_index_definitions(task.keyspace()) != nullptr &&
+      context_.cluster.version() < storage::kSearchOptionsVersion)
+    return "it has search indexes, for which shards need a newer format: see MEMBER UPGRADE";
   if (task.options.shard_secret.empty()) return "it has no shard-secret";
   if (!map_.has_value() || map_->shards.size() == 1) {
     if (std::string why = why_links_need_tls(kShardLinks, context_.option_table); !why.empty())

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -105,6 +106,7 @@ class Connection final : private TransportEvents {
   void close_after_script();
   void execute_held_input();
   void close_if_waiter_left();
+  void close_if_searcher_left();
   void end_wait_for_key();
   void execute_waiting();
   void answer_and_go_on();
@@ -129,6 +131,7 @@ class Connection final : private TransportEvents {
   bool input_ended_ = false;  // the client sends nothing more, but may wait for replies
   // The connection is broken. Replies are dropped, but what the client has sent is still executed.
   bool gone_ = false;
+  std::optional<uint64_t> commands_when_searcher_left_;
   bool closing_ = false;
   // The loop, not only serve_while_busy(), has executed commands of this client. While this is
   // false, nothing that a running script uses refers to the session, so it can be closed at once.

@@ -49,6 +49,9 @@ Pull Grouper::next(Row& row) {
   if (!gather()) return Pull::kPause;
   if (groups_.empty()) return Pull::kEnd;
   auto& [key, reductions] = *groups_.begin();
+  if (step_.share == GroupStep::Share::kOfShard) {
+    for (const Reduction& each : reductions) each.append_state(results_);
+  }
   for (size_t i = results_.size(); i < reductions.size(); ++i) {
     std::optional<Value> result = reductions[i].finish(step_.reducers[i], run_);
     if (!result.has_value()) return Pull::kPause;
@@ -77,8 +80,15 @@ bool Grouper::gather() {
 bool Grouper::add_more_of_row() {
   if (group_ == nullptr) find_next_group();
   for (; next_reducer_ < group_->size(); ++next_reducer_) {
-    if (!(*group_)[next_reducer_].add(step_.reducers[next_reducer_], input_row_, next_item_, run_))
+    Reduction& reduction = (*group_)[next_reducer_];
+    const Reducer& reducer = step_.reducers[next_reducer_];
+    if (step_.share == GroupStep::Share::kJoining) {
+      reduction.join(
+          reducer,
+          std::span(input_row_).subspan(key_.size() + next_reducer_ * Reduction::kStateSlots));
+    } else if (!reduction.add(reducer, input_row_, next_item_, run_)) {
       return true;
+    }
   }
   group_ = nullptr;
   next_reducer_ = 0;

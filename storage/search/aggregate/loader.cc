@@ -1,6 +1,7 @@
 // The first stage: it makes a row of each match.
 #include <cmath>
 #include <string>
+#include <utility>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/text.h"
@@ -46,16 +47,18 @@ Value list_of(Value item) {
 
 class Loader final : public Stage {
  public:
-  Loader(const Steps& steps, MatchStream& matches, Run& run)
-      : steps_(steps), matches_(matches), run_(run), budget_(run.budget) {}
+  Loader(std::span<const Load> loads, size_t row_size, MatchStream& matches, Run& run)
+      : loads_(loads), row_size_(row_size), matches_(matches), run_(run), budget_(run.budget) {}
 
   Pull next(Row& row) override {
-    if (const Pull pull = matches_.advance(); pull != Pull::kItem) return pull;
+    const Pull pull = matches_.advance();
+    if (pull != Pull::kPause && !std::exchange(has_begun_, true)) run_.set_total(matches_.total());
+    if (pull != Pull::kItem) return pull;
     const Match match = matches_.match();
     run_.matches_of_row = match.count;
-    budget_.spend(steps_.row_size + 8 * steps_.loads.size());
-    row.assign(steps_.row_size, Value());
-    for (const Load& load : steps_.loads) row[load.slot] = value_of(load, match);
+    budget_.spend(row_size_ + 8 * loads_.size());
+    row.assign(row_size_, Value());
+    for (const Load& load : loads_) row[load.slot] = value_of(load, match);
     return Pull::kItem;
   }
 
@@ -79,10 +82,12 @@ class Loader final : public Stage {
     return budget_.may_allocate(text.size()) ? Value::of_text(text) : Value();
   }
 
-  const Steps& steps_;
+  const std::span<const Load> loads_;
+  const size_t row_size_;
   MatchStream& matches_;
   Run& run_;
   QueryBudget& budget_;
+  bool has_begun_ = false;
 };
 
 Value Loader::value_of(const Load& load, const Match& match) {
@@ -203,8 +208,9 @@ Value Loader::of_json(std::string_view text) {
 
 }  // namespace
 
-std::unique_ptr<Stage> make_loader(const Steps& steps, MatchStream& matches, Run& run) {
-  return std::make_unique<Loader>(steps, matches, run);
+std::unique_ptr<Stage> make_loader(std::span<const Load> loads, size_t row_size,
+                                   MatchStream& matches, Run& run) {
+  return std::make_unique<Loader>(loads, row_size, matches, run);
 }
 
 }  // namespace kvorum::search::aggregate

@@ -32,15 +32,18 @@ Selection selection_for(const AggregatePlan& plan) {
   return selection;
 }
 
-Pipeline::Pipeline(const AggregatePlan& plan, MatchStream& matches, QueryBudget& budget,
-                   uint64_t seed_of_samples)
-    : steps_(plan.steps), matches_(matches), run_{budget, base::RandomNumbers(seed_of_samples)} {
-  stages_.push_back(aggregate::make_loader(steps_, matches, run_));
-  for (const aggregate::Step& step : steps_.in_order) {
-    stages_.push_back(std::visit(
-        [&](const auto& kind) { return aggregate::make_stage(kind, *stages_.back(), run_); },
-        step));
-  }
+void Pipeline::add_steps(std::span<const aggregate::Step> steps) {
+  for (const aggregate::Step& step : steps)
+    add(std::visit([&](const auto& kind) { return make_stage(kind, last(), run_); }, step));
+}
+
+void Pipeline::add_own_step(aggregate::Step step) {
+  add_steps({&own_steps_.emplace_front(std::move(step)), 1});
+}
+
+void Pipeline::add_plan(const AggregatePlan& plan, MatchStream& matches) {
+  add(make_loader(plan.steps.loads, plan.steps.row_size, matches, run_));
+  add_steps(plan.steps.in_order);
 }
 
 Pull Pipeline::advance() {
@@ -52,21 +55,18 @@ Pull Pipeline::advance() {
   return pull;
 }
 
-void Pipeline::visit_row(absl::FunctionRef<void(std::string_view, const Value&)> visit) const {
-  for (const aggregate::Column& column : steps_.columns) {
+void Pipeline::visit_row(const aggregate::Steps& steps,
+                         absl::FunctionRef<void(std::string_view, const Value&)> visit) const {
+  for (const aggregate::Column& column : steps.columns) {
     const Value& value = row_[column.slot].shown();
     if (!value.is_missing()) visit(column.name, value);
   }
-  if (!steps_.whole_hash.has_value()) return;
-  const std::span<const Value> fields = row_[*steps_.whole_hash].list();
-  for (size_t i = 0; i < fields.size() && run_.budget.spend(steps_.columns.size()); i += 2) {
-    if (std::ranges::count(steps_.columns, fields[i].text(), &aggregate::Column::name) == 0)
+  if (!steps.whole_hash.has_value()) return;
+  const std::span<const Value> fields = row_[*steps.whole_hash].list();
+  for (size_t i = 0; i < fields.size() && run_.budget.spend(steps.columns.size()); i += 2) {
+    if (std::ranges::count(steps.columns, fields[i].text(), &aggregate::Column::name) == 0)
       visit(fields[i].text(), fields[i + 1]);
   }
-}
-
-uint64_t Pipeline::total() const {
-  return (run_.total ? *run_.total : matches_.total()) - run_.filtered_out;
 }
 
 bool Pipeline::release() {

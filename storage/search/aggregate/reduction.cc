@@ -1,6 +1,7 @@
 #include "storage/search/aggregate/reduction.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <utility>
 
@@ -145,6 +146,36 @@ bool Reduction::take_counts(const Reducer& reducer, Run& run) {
     if (run.budget.must_pause()) return false;
   }
   return true;
+}
+
+bool Reduction::has_small_state(const Reducer& reducer) {
+  using enum Reducer::Kind;
+  return std::ranges::contains(std::array{kCount, kSum, kAverage, kMin, kMax, kDeviation},
+                               reducer.kind);
+}
+
+void Reduction::append_state(Row& row) const {
+  row.insert(row.end(), {Value::of_number(static_cast<double>(count_)), Value::of_number(number_),
+                         Value::of_number(squares_), value_});
+}
+
+void Reduction::join(const Reducer& reducer, std::span<const Value> state) {
+  const auto number_at = [&](size_t i) { return number_in(state[i]).value_or(0); };
+  const double added = number_at(0), before = static_cast<double>(count_);
+  if (added == 0) return;
+  count_ += static_cast<uint64_t>(added);
+  if (reducer.kind == Reducer::Kind::kDeviation) {
+    // The formula of Chan, Golub and LeVeque.
+    const double between_means = number_at(1) - number_, share = added / (before + added);
+    number_ += between_means * share;
+    squares_ += number_at(2) + between_means * share * between_means * before;
+    return;
+  }
+  number_ += number_at(1);
+  const Value& other = state[3];
+  if (before == 0 ||
+      (reducer.kind == Reducer::Kind::kMin ? Less()(other, value_) : Less()(value_, other)))
+    value_ = other;
 }
 
 void Reduction::release(ReleaseSlice& slice) {

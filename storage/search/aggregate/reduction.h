@@ -20,6 +20,13 @@ class Reduction {
   std::optional<Value> finish(const Reducer& reducer, Run& run);
   void release(ReleaseSlice& slice);
 
+  // For the reducers whose state is a few numbers, whatever the order of the rows.
+  static constexpr size_t kStateSlots = 4;
+  [[nodiscard]] static bool has_small_state(const Reducer& reducer);
+  void append_state(Row& row) const;
+  // As if it had also got the rows of the reduction that has given this state.
+  void join(const Reducer& reducer, std::span<const Value> state);
+
  private:
   struct Less {
     bool operator()(const Value& a, const Value& b) const {

@@ -82,16 +82,11 @@ class Sorter final : public Stage {
     Row row;
     uint64_t number;
   };
-  // As in Redis, a missing value is last in both directions, and ties follow the direction of the
-  // last key.
+  // As in Redis, ties follow the direction of the last key.
   struct ComesBefore {
     bool operator()(const Numbered& a, const Numbered& b) const {
-      for (const SortKey& key : *keys) {
-        const Value &x = a.row[key.slot], &y = b.row[key.slot];
-        if (x.is_missing() != y.is_missing()) return y.is_missing();
-        const std::weak_ordering order = compare_values(x, y);
-        if (std::is_neq(order)) return key.descending ? std::is_gt(order) : std::is_lt(order);
-      }
+      const std::weak_ordering order = compare_rows(*keys, a.row, b.row);
+      if (std::is_neq(order)) return std::is_lt(order);
       return !keys->empty() && keys->back().descending ? a.number > b.number : a.number < b.number;
     }
 
@@ -150,8 +145,7 @@ std::unique_ptr<Stage> make_stage(const FilterStep& step, Stage& input, Run& run
 }
 
 std::unique_ptr<Stage> make_stage(const PageStep& step, Stage& input, Run& run) {
-  if (step.keys.empty() && step.count != 0 && !step.counts_all)
-    return std::make_unique<Pager>(step, input, run.budget);
+  if (!step.sees_all_rows()) return std::make_unique<Pager>(step, input, run.budget);
   return std::make_unique<Sorter>(step, input, run);
 }
 

@@ -1,10 +1,10 @@
 // A step of FT.AGGREGATE while it runs, and what the stages of one pipeline share. One thread.
 #pragma once
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -24,9 +24,9 @@ struct Run {
 
   QueryBudget& budget;
   base::RandomNumbers random;
-  std::optional<uint64_t> total = {};  // by the last stage that has seen all its input
-  uint64_t filtered_out = 0;           // of those rows, or of the matches
-  uint64_t matches_of_row = 1;         // Match::count, up to the first GROUPBY
+  uint64_t total = 0;           // the matches, or by the last stage that has seen all its input
+  uint64_t filtered_out = 0;    // of those rows, or of the matches
+  uint64_t matches_of_row = 1;  // Match::count, up to the first GROUPBY
   // A further owner for each list that would take too long to free at once.
   std::vector<Value> long_lists = {};
 };
@@ -49,6 +49,18 @@ class ReleaseSlice {
   return bytes;
 }
 
+// As in Redis, a missing value is last in both directions.
+[[nodiscard]] inline std::weak_ordering compare_rows(std::span<const SortKey> keys, const Row& a,
+                                                     const Row& b) {
+  for (const SortKey& key : keys) {
+    const Value &x = a[key.slot], &y = b[key.slot];
+    if (x.is_missing() != y.is_missing()) return x.is_missing() <=> y.is_missing();
+    const std::weak_ordering order = compare_values(x, y);
+    if (std::is_neq(order)) return key.descending ? 0 <=> order : order;
+  }
+  return std::weak_ordering::equivalent;
+}
+
 class Stage {
  public:
   virtual ~Stage() = default;
@@ -59,7 +71,8 @@ class Stage {
   virtual void release(ReleaseSlice& /*slice*/) {}
 };
 
-std::unique_ptr<Stage> make_loader(const Steps& steps, MatchStream& matches, Run& run);
+std::unique_ptr<Stage> make_loader(std::span<const Load> loads, size_t row_size,
+                                   MatchStream& matches, Run& run);
 std::unique_ptr<Stage> make_stage(const ApplyStep& step, Stage& input, Run& run);
 std::unique_ptr<Stage> make_stage(const FilterStep& step, Stage& input, Run& run);
 std::unique_ptr<Stage> make_stage(const PageStep& step, Stage& input, Run& run);

@@ -53,6 +53,8 @@ struct SortKey {
 
 // SORTBY and LIMIT. Without keys it keeps the order of the rows.
 struct PageStep {
+  [[nodiscard]] bool sees_all_rows() const { return !keys.empty() || count == 0 || counts_all; }
+
   std::vector<SortKey> keys;
   uint64_t offset = 0;
   uint64_t count = 0;       // 0: it only counts the rows
@@ -83,9 +85,14 @@ struct Reducer {
 
 // Its rows begin with the keys, followed by the results of the reducers.
 struct GroupStep {
+  // A shard's groups have the state of each reducer in the place of its result (reduction.h). The
+  // asked leader joins those with equal keys.
+  enum class Share : uint8_t { kWhole, kOfShard, kJoining };
+
   std::vector<Slot> keys;
   std::vector<Reducer> reducers;
   size_t row_size = 0;  // includes the slots that later steps fill
+  Share share = Share::kWhole;
 };
 
 using Step = std::variant<ApplyStep, FilterStep, PageStep, GroupStep>;

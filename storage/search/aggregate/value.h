@@ -13,6 +13,10 @@
 #include <variant>
 #include <vector>
 
+namespace kvorum::storage {
+class FieldReader;
+}
+
 namespace kvorum::search {
 
 class ValueList;
@@ -56,6 +60,7 @@ class Value {
   // Frees the last item of a list that has no other owner. False: there is no such item.
   bool free_last_item();
 
+  friend void append_value(const Value& value, std::string& out);
   friend std::span<const Value> items_of(const Value& value);
   friend std::string text_of(const Value& value);
   friend std::weak_ordering compare_values(const Value& a, const Value& b);
@@ -121,6 +126,10 @@ class ValueList {
 
 // Of a number, or of a text that spells one.
 [[nodiscard]] std::optional<double> number_in(const Value& value);
+
+// For another shard: docs/internals/shard-protocol.md has the bytes.
+void append_value(const Value& value, std::string& out);
+[[nodiscard]] Value read_value(storage::FieldReader& fields);
 
 // The order of groups and sorted rows: null, numbers, NaN, texts by bytes, lists item by item.
 [[nodiscard]] std::weak_ordering compare_values(const Value& a, const Value& b);

@@ -45,13 +45,14 @@ std::vector<Hit> merge_hits(std::span<const Hit> one, std::span<const Hit> other
 
 }  // namespace
 
-Highlighter::Highlighter(const Request& request, const Index& index, QueryBudget& budget)
+Highlighter::Highlighter(const Request& request, const Index& index, QueryBudget& budget,
+                         Counts* counts)
     : definition_(index.definition()),
       field_count_(definition_.fields.size()),
       query_budget_(budget),
       budget_([this](size_t bytes) { return check_limits(bytes); }),
       choice_(definition_, request),
-      words_(request, index, budget_) {
+      words_(request, index, budget_, counts) {
   budget.may_allocate(2 * field_count_ * sizeof(Treatment));
 }
 

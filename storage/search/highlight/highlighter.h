@@ -19,7 +19,8 @@ class Highlighter {
  public:
   // Make it at the search's start. The request, the budget and the index's definition outlive it.
   // REQUIRES: the request has `highlighting`.
-  Highlighter(const Request& request, const Index& index, QueryBudget& budget);
+  Highlighter(const Request& request, const Index& index, QueryBudget& budget,
+              Counts* counts = nullptr);
   Highlighter(const Highlighter&) = delete;
   Highlighter& operator=(const Highlighter&) = delete;
 

@@ -9,12 +9,6 @@
 namespace kvorum::search::highlight {
 namespace {
 
-// The inverse document frequency of the scorer TFIDF: rare words weigh more.
-uint32_t weight_of_term(uint64_t documents, const Index& index) {
-  const uint64_t ratio = (index.size() + 1) / std::max<uint64_t>(documents, 1);
-  return static_cast<uint32_t>(std::bit_width(1 + ratio) - 1);
-}
-
 // As in Redis, "@title:word" also marks the word in other fields. But a word that was cut for
 // plain fields means nothing in those with FOLD, and the other way round.
 TextFields fields_cut_alike(TextFields fields, const Definition& definition) {
@@ -27,8 +21,12 @@ TextFields fields_cut_alike(TextFields fields, const Definition& definition) {
 
 }  // namespace
 
-QueryWords::QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget)
-    : definition_(index.definition()), language_(request.language), budget_(budget) {
+QueryWords::QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget,
+                       Counts* counts)
+    : definition_(index.definition()),
+      language_(request.language),
+      budget_(budget),
+      counts_(counts) {
   add_query(request.query, index);
 }
 
@@ -51,8 +49,8 @@ void QueryWords::add_query(const Query& query, const Index& index) {
 
 void QueryWords::add_exact(std::string_view text, TextFields fields, const Index& index) {
   const std::optional<TermNumber> number = index.words().find(text);
-  const uint64_t documents = number.has_value() ? index.words().postings(*number).size() : 0;
-  add_word(text, {fields, {term_count_++, weight_of_term(documents, index)}});
+  const uint64_t documents = number.has_value() ? documents_with(*number, index) : 0;
+  add_word(text, {fields, {term_count_++, weight_of(Counts::Of::kWord, text, documents, index)}});
 }
 
 // As for scores, the other forms count as one word, and the stem as another.
@@ -62,15 +60,31 @@ void QueryWords::add_forms(std::string_view text, TextFields fields, const Index
   const TermColumn& column = index.words();
   uint64_t documents = 0;
   column.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language) {
-    documents += column.postings(number).size();
+    documents += documents_with(number, index);
     return budget_.spend(kTreeSteps);
   });
   const Word form{fields & definition_.stemmed_fields,
-                  {term_count_++, weight_of_term(documents, index)}};
+                  {term_count_++, weight_of(Counts::Of::kStem, stem, documents, index)}};
   column.visit_with_stem(stem, [&](std::string_view word, TermNumber, Language) {
     add_word(word, form);
     return budget_.spend(kTreeSteps);
   });
+}
+
+uint64_t QueryWords::documents_with(TermNumber word, const Index& index) const {
+  const PostingList& postings = index.words().postings(word);
+  return counts_ == nullptr || counts_->has_sums() ? postings.size() : index.count_shown(postings);
+}
+
+uint32_t QueryWords::weight_of(Counts::Of what, std::string_view text, uint64_t documents,
+                               const Index& index) {
+  uint64_t all = index.shown_size();
+  if (counts_ != nullptr) {
+    all = counts_->overall(Counts::Of::kDocuments, {}, all);
+    documents = counts_->overall(what, text, documents);
+  }
+  return static_cast<uint32_t>(std::bit_width(1 + (all + 1) / std::max<uint64_t>(documents, 1)) -
+                               1);
 }
 
 void QueryWords::add_word(std::string_view text, const Word& word) {

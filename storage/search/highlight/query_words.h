@@ -14,6 +14,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/text.h"
+#include "storage/search/counts.h"
 #include "storage/search/highlight/fragments.h"
 #include "storage/search/index.h"
 #include "storage/search/query_budget.h"
@@ -24,8 +25,8 @@ namespace kvorum::search::highlight {
 
 class QueryWords {
  public:
-  // The request, the budget and the index's definition outlive it.
-  QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget);
+  // The request, the budget and the index's definition outlive it. `counts`: null without shards.
+  QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget, Counts* counts);
 
   // In the text's order, and without overlaps.
   [[nodiscard]] std::vector<Hit> find_in(std::string_view text, const Field& field);
@@ -48,6 +49,10 @@ class QueryWords {
   void add_query(const Query& query, const Index& index);
   void add_exact(std::string_view text, TextFields fields, const Index& index);
   void add_forms(std::string_view text, TextFields fields, const Index& index);
+  [[nodiscard]] uint64_t documents_with(TermNumber word, const Index& index) const;
+  // The inverse document frequency of the scorer TFIDF: rare words weigh more in a summary.
+  [[nodiscard]] uint32_t weight_of(Counts::Of what, std::string_view text, uint64_t documents,
+                                   const Index& index);
   void add_word(std::string_view text, const Word& word);
   void add_spelling(std::string_view text, const Word& word);
   [[nodiscard]] std::optional<QueryTerm> term_of(std::string_view word, TextFields field);
@@ -56,6 +61,7 @@ class QueryWords {
   const Definition& definition_;
   const Language language_;
   QueryBudget& budget_;
+  Counts* const counts_;  // only for the constructor
   WordMap<Word> words_;
   std::deque<Pattern> patterns_;  // a PatternScan cannot move
   // The results of pattern_of(), for plain fields and for those with FOLD.

@@ -162,7 +162,7 @@ void HybridParser::read_vector_method(std::string_view method) {
       similar_.epsilon = take_finite_real(value, name);
       if (similar_.epsilon <= 0) value.fail("Invalid EPSILON value: it must be positive");
     } else {
-      value.take_real(name);  // SHARD_K_RATIO changes nothing without shards
+      value.take_real(name);  // SHARD_K_RATIO: each shard gives all K, so the result is exact
     }
   };
   const bool is_nearest = method == "KNN";

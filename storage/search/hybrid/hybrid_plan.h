@@ -30,8 +30,8 @@ struct HybridPlan {
   QueryRequest text;
   QueryRequest vector;  // its only distance is that of VSIM
   Fusion fusion;
-  // The steps get the yielded scores as Match::distances. So the request of `rows` has no query,
-  // but only the dialect, and a distance name for each of `yields`.
+  // The steps load the yielded scores as if they were distances. So the request of `rows` has no
+  // query, but only the dialect, and a distance name for each of `yields`.
   std::vector<HybridScore> yields;
   AggregatePlan rows;
 };

@@ -93,28 +93,15 @@ TEST(ShardCreationTest, AShardHasNoWriterBesideItsClients) {
   EXPECT_THAT(story.ask(kA, "SHARD CREATE"), HasSubstr("it has divergence merge"));
 }
 
-TEST(ShardCreationTest, AClusterWithAnIndexCannotShareItsSlots) {
-  ShardScenario story({1, 1}, without_secret);
-  EXPECT_EQ(story.ask(kA, "FT.CREATE i SCHEMA t TAG"), "OK");
-  EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("it has search indexes"));
-}
-
-TEST(ShardCreationTest, TheOnlyShardCountsCommandsThatNeedAnIndex) {
+TEST(ShardCreationTest, TheOnlyShardCountsTransactionsThatSearch) {
   ShardScenario story({1}, without_secret);
-  EXPECT_EQ(story.ask(kA, "FT.CREATE i SCHEMA t TAG"), "OK");
   EXPECT_EQ(story.ask(kA, "SHARD CREATE"), "OK");
-  for (const char* command : {"FT.SEARCH i *", "FT.AGGREGATE i *", "FT.TAGVALS i t",
-                              "FT.CREATE j SCHEMA t TAG", "FT._LIST", "FT.DROPINDEX i"}) {
-    EXPECT_THAT(story.ask(kA, command), testing::Not(testing::StartsWith("-"))) << command;
+  RegionClient client = story.at_leader(kA);
+  for (const char* command : {"FT.CREATE i SCHEMA t TAG", "FT.SEARCH i *", "MULTI", "FT._LIST",
+                              "EXEC", "MULTI", "FT.SEARCH i *", "EXEC"}) {
+    EXPECT_THAT(client.ask(command), testing::Not(testing::StartsWith("-"))) << command;
   }
-  EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_would_refuse:4\r"));
-}
-
-TEST(ShardCreationTest, AShardGetsNoIndex) {
-  ShardScenario story({1, 1});
-  story.create();
-  EXPECT_THAT(story.ask(kA, "FT.CREATE i SCHEMA t TAG"),
-              HasSubstr("shards have no search indexes"));
+  EXPECT_THAT(client.ask("INFO shards"), HasSubstr("shard_would_refuse:1\r"));
 }
 
 TEST(ShardCreationTest, OptionsDoNotMakeAStandaloneShardMergeOrJoinARegion) {

@@ -8,6 +8,7 @@
 #include "tests/simulation/regions/region_nemesis.h"
 #include "tests/simulation/shards/broadcast_clients.h"
 #include "tests/simulation/shards/cluster_events.h"
+#include "tests/simulation/shards/search_clients.h"
 #include "tests/simulation/shards/shard_sites.h"
 #include "tests/simulation/shards/slot_clients.h"
 #include "tests/simulation/shards/slot_mover.h"
@@ -56,6 +57,7 @@ class ShardSimulation {
     if (!world_.verdict.failed()) finish_deployment();
     await([&] { return owners_.at_rest(); }, "a move does not end, or a hidden key stays");
     clients_.finish();
+    searches_.stop_searching();
     await([&] { return clients_.finished(); }, "a slot is not served");
     if (!world_.verdict.failed()) mover_.add_all();
     // A late hand-over to a preferred node may lose the messages that are demanded below.
@@ -65,6 +67,7 @@ class ShardSimulation {
     // A link to a machine that has lost power ends only by its timeout.
     federation_.run_for(1000 * federation_.plan().region_timeout_ms);
     await([&] { return maps_agree(); }, "the maps differ, or a link is missing");
+    if (!world_.verdict.failed()) searches_.demand_answer();
     if (!world_.verdict.failed()) mover_.demand_move();
     if (!world_.verdict.failed()) broadcasts_.demand_delivery();
     Result result;
@@ -146,6 +149,7 @@ class ShardSimulation {
                          [this, &who] { operate(who); });
     }
     clients_.start();
+    if (world_.parameters.seed % 3 != 0) searches_.start();
     broadcasts_.start();
     load_.start();
     mover_.start();
@@ -234,6 +238,7 @@ class ShardSimulation {
   SlotMover mover_{federation_, owners_};
   RandomLoad load_{federation_, [this] { return draw_aim(); }};
   SlotClients clients_{federation_};
+  SearchClients searches_{federation_};
   BroadcastClients broadcasts_{federation_};
   std::deque<Operator> operators_;
   bool has_detached_ = false, healed_ = false;

@@ -185,7 +185,7 @@ class SearchPagesTest : public testing::TestWithParam<uint64_t> {
   // The keys, and then the total.
   Keys search(const ProductQuery& query, std::string_view options, bool changes = true) {
     const Request request = *parse_request(arguments_of(query, options), definition_);
-    Search search(request, request.selection, index_, keyspace_, budget_);
+    Search search(request, request.selection, {index_, keyspace_, budget_});
     Keys keys;
     if (changes) change_keys();
     pull_all(search, changes, [&] { keys.emplace_back(search.match().value.entry.key()); });
@@ -247,12 +247,13 @@ TEST_P(SearchPagesTest, AFacetCountsTheMatchesAtTheStart) {
     const std::string options = base::concat(round % 2 == 0 ? "LOAD 1 @kind " : "",
                                              "GROUPBY 1 @kind REDUCE COUNT 0 AS n DIALECT 2");
     const AggregatePlan plan = *parse_aggregate(arguments_of(query, options), definition_);
-    Search search(plan.request, selection_for(plan), index_, keyspace_, budget_);
-    Pipeline pipeline(plan, search, budget_, 1);
+    Search search(plan.request, selection_for(plan), {index_, keyspace_, budget_});
+    Pipeline pipeline(budget_, 1);
+    pipeline.add_plan(plan, search);
     change_keys();
     pull_all(pipeline, /*changes=*/true, [&] {
       std::string group;
-      pipeline.visit_row([&](std::string_view name, const Value& value) {
+      pipeline.visit_row(plan.steps, [&](std::string_view name, const Value& value) {
         name == "kind" ? void(group = text_of(value)) : void(found[group] = value.number());
       });
     });
@@ -265,7 +266,7 @@ TEST_P(SearchPagesTest, AFacetPullsOneMatchForEachGroupAndLosesNoneOfManyGroups)
   const auto pull_for = [this](std::string_view options) {
     const ProductQuery all = {"*", nullptr};
     const AggregatePlan plan = *parse_aggregate(arguments_of(all, options), definition_);
-    Search search(plan.request, selection_for(plan), index_, keyspace_, budget_);
+    Search search(plan.request, selection_for(plan), {index_, keyspace_, budget_});
     std::pair<uint64_t, uint64_t> sums;
     pull_all(search, /*changes=*/false, [&] {
       ++sums.first;

@@ -291,10 +291,11 @@ FT.AGGREGATE j * LOAD 1 @t -> *2 :1 *2 t ["a","b","c"])");
     const search::AggregatePlan plan =
         search::parse_aggregate(base::split(arguments, " "), *named->definition).value();
     search::QueryBudget budget([](size_t) { return absl::OkStatus(); });
-    search::Search matches(plan.request, {}, *named->index, node->keyspace(), budget);
+    search::Search matches(plan.request, {}, {*named->index, node->keyspace(), budget});
     search::aggregate::Run state{budget, base::RandomNumbers(1)};
     search::aggregate::Row row;
-    EXPECT_EQ(make_loader(plan.steps, matches, state)->next(row), search::Pull::kItem);
+    EXPECT_EQ(make_loader(plan.steps.loads, plan.steps.row_size, matches, state)->next(row),
+              search::Pull::kItem);
     return items_of(row.at(plan.steps.loads.at(0).slot)).size();
   };
   EXPECT_EQ(loaded_items("* LOAD 1 @t"), 1u);

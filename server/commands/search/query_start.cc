@@ -1,0 +1,33 @@
+#include "server/commands/search/query_start.h"
+
+#include <string>
+
+namespace kvorum::server {
+namespace {
+
+// The limits of a query bound its work, as for the start of a search.
+class CountingJob final : public QueryJob {
+ public:
+  CountingJob(CommandContext& context, search::Index& index, CountForQuery count)
+      : QueryJob(context, index, /*timeout_ms=*/0), encoded_(count(basis()).encode()) {}
+
+ private:
+  bool make_rows() override { return true; }
+  void reply(CommandContext& context) override { context.reply.bulk(encoded_); }
+  void reply_part(CommandContext& context) override {
+    context.session.proxy.part->outcome = PartOutcome::kCounts;
+    context.session.proxy.part->patterns = context.session.reads.patterns;
+    reply(context);
+  }
+
+  const std::string encoded_;
+};
+
+}  // namespace
+
+void reply_counts(CommandContext& context, search::Index& index, CountForQuery count) {
+  QueryJob::run(context, context.node.index_upkeep().long_searches().share(
+                             std::make_unique<CountingJob>(context, index, count)));
+}
+
+}  // namespace kvorum::server
