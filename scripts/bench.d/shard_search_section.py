@@ -3,7 +3,7 @@ with the same products. Each shard has as many products as that section."""
 
 import binascii
 import contextlib
-import itertools
+import statistics
 import time
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -55,10 +55,10 @@ class Side(NamedTuple):
 
 def fill(shards: Side, single: Side, catalog: Catalog, keys: int) -> None:
     slots = ALL_SLOTS[1] + 1
-    owners = [0] * slots
+    owners: dict[int, int] = {}
     ports = [server.port for server in shards.servers]
     for first, last, (_, port, *_), *_ in shards.clients[0].command("CLUSTER", "SLOTS"):
-        owners[first : last + 1] = itertools.repeat(ports.index(port), last + 1 - first)
+        owners |= dict.fromkeys(range(first, last + 1), ports.index(port))
     for side in (shards, single):
         create(side.clients[0], schema(as_json=False))
     for first in range(0, keys, KEYS_IN_A_BATCH):
@@ -83,7 +83,7 @@ def measure(sides: dict[str, Side], catalog: Catalog, kind: QueryKind, turns: in
                 cpu_us[name].append(cpu)
                 wait_us[name].append(wait)
     row = compare(SECTION, f"{kind.label}, processor time", "µs", cpu_us)
-    if row.theirs < MANY_MATCHES_US:
+    if statistics.median(cpu_us[SINGLE]) < MANY_MATCHES_US:
         return [row, compare(SECTION, f"{kind.label}, wait", "µs", wait_us)]
     row.goal = Goal("ratio", at_most=1.3)
     return [row]
@@ -100,4 +100,5 @@ def shard_search(bench: Bench) -> list[Row]:
             catalog = Catalog(bench.scale.shop_words)
             fill(sides[single.name], sides[SINGLE], catalog, SHARDS * bench.scale.shop_keys)
             turns = bench.scale.slices // 2
-            return [row for kind in KINDS for row in measure(sides, catalog, kind, turns)]
+            rows = [row for kind in KINDS for row in measure(sides, catalog, kind, turns)]
+    return rows

@@ -30,7 +30,7 @@ bool Counts::add(std::string_view encoded) {
   has_sums_ = true;
   storage::FieldReader fields(encoded);
   for (base::LongLoop loop; !fields.rest().empty(); loop.step(4)) {
-    uint64_t& sum = numbers_[fields.text()];
+    uint64_t& sum = numbers_[std::string(fields.text())];
     sum += fields.number();
   }
   return fields.ok();

@@ -7,8 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "absl/container/flat_hash_map.h"
-#include "base/text.h"
+#include "absl/container/btree_map.h"
 
 namespace kvorum::search {
 
@@ -36,7 +35,7 @@ class Counts {
   [[nodiscard]] bool add(std::string_view encoded);
 
  private:
-  absl::flat_hash_map<std::string, uint64_t, base::TextHash, std::equal_to<>> numbers_;
+  absl::btree_map<std::string, uint64_t> numbers_;
   bool has_sums_ = false;
 };
 

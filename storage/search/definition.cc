@@ -358,13 +358,16 @@ std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp) {
                       bytes);
 }
 
-std::string_view without_least_stamps(std::string_view bytes) {
-  storage::Row word;
-  for (std::string_view rest = bytes; take_row(rest, storage::RowTail::kNothing, word) &&
-                                      word.name == kLeastStampOption &&
-                                      take_row(rest, storage::RowTail::kNothing, word);)
-    bytes = rest;
-  return bytes;
+StampAndRest split_least_stamp(std::string_view bytes) {
+  StampAndRest split{.rest = bytes};
+  for (storage::Row word;
+       take_row(bytes, storage::RowTail::kNothing, word) && word.name == kLeastStampOption &&
+       take_row(bytes, storage::RowTail::kNothing, word);
+       split.rest = bytes) {
+    if (split.least_stamp == storage::Hlc{0})
+      split.least_stamp = storage::Hlc{base::parse_integer<uint64_t>(word.name).value_or(0)};
+  }
+  return split;
 }
 
 std::string encode_alias(std::string_view index) {

@@ -92,7 +92,14 @@ struct Definition {
                                                            std::string_view bytes);
 // For SKIPINITIALSCAN: the same bytes with Definition::least_stamp.
 [[nodiscard]] std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp);
-[[nodiscard]] std::string_view without_least_stamps(std::string_view bytes);
+// With it an index skips no key any more. 0 means that a definition has no stamp yet.
+inline constexpr storage::Hlc kFirstStamp{1};
+struct StampAndRest {
+  storage::Hlc least_stamp{0};
+  std::string_view rest;
+};
+// Undoes any with_least_stamp().
+[[nodiscard]] StampAndRest split_least_stamp(std::string_view bytes);
 // The same bytes with further fields, for FT.ALTER.
 [[nodiscard]] absl::StatusOr<std::string> with_more_fields(std::string_view index,
                                                            std::string_view bytes,

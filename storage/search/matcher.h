@@ -12,6 +12,7 @@
 #include <span>
 #include <vector>
 
+#include "base/text.h"
 #include "storage/search/document_set.h"
 #include "storage/search/index.h"
 #include "storage/search/page_scores.h"

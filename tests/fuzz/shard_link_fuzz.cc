@@ -1,7 +1,9 @@
-// Two standalone shards move a slot back and forth, while their link changes, repeats, drops and
-// invents messages. Both go on answering, and neither stays paused.
+// Two standalone shards move a slot back and forth and search, while their link changes, repeats,
+// drops and invents messages. Both go on answering, and neither stays paused.
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "tests/fuzz/tampered_link.h"
 
@@ -33,6 +35,20 @@ constexpr std::string_view kShardClientCommands[] = {"SET bar v PX 500",
                                                      "CLUSTER GETSLOTMIGRATIONS",
                                                      "CLUSTER CANCELSLOTMIGRATIONS"};
 
+constexpr std::string_view kShardSearchCommands[] = {
+    "FT.CREATE i SCHEMA f TAG t TEXT v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_METRIC L2",
+    "FT.SEARCH i tea WITHSCORES",
+    "FT.AGGREGATE i * LOAD * SORTBY 1 @f",
+    "FT.AGGREGATE i * GROUPBY 1 @f REDUCE STDDEV 1 @t REDUCE MIN 1 @t",
+    "FT.AGGREGATE i * GROUPBY 0 REDUCE TOLIST 1 @f WITHCURSOR COUNT 1",
+    "FT.HYBRID i SEARCH tea VSIM @v $v PARAMS 2 v ab",
+    "FT.SPELLCHECK i tee",
+    "FT.TAGVALS i f",
+    "FT.INFO i",
+    "FT.SYNUPDATE i g tea pot",
+    "FT.DROPINDEX i DD",
+    "SHARD ALIGN INDEXES"};
+
 class FuzzedShardPair : TamperedLink {
  public:
   explicit FuzzedShardPair(fuzz::Input& input)
@@ -50,12 +66,18 @@ class FuzzedShardPair : TamperedLink {
     // So that there are messages of a move to imitate.
     move_slot(acceptor_, dialler_);
     wait_until([this] { return dialler_.say(0, "GET {bar}n") == "$1\r\n1\r\n"; });
+    for (FuzzedNode* shard : {&acceptor_, &dialler_}) {
+      for (const char* key : {"bar", "foo"})
+        shard->say(0, base::concat("HSET {", key, "}d f v t tea v ab"));
+    }
+    for (const std::string_view command : std::span(kShardSearchCommands).first(2))
+      search(dialler_, command);
   }
 
   void step() {
     const size_t side = input_.below(2);
     FuzzedNode &one = side == 0 ? acceptor_ : dialler_, &other = side == 0 ? dialler_ : acceptor_;
-    switch (input_.below(8)) {
+    switch (input_.below(10)) {
       case 0:
         return move_slot(one, other);
       case 1:
@@ -65,6 +87,9 @@ class FuzzedShardPair : TamperedLink {
       case 3:
       case 4:
         return pass_time(input_.below(8), input_.one_in(4) ? 150 : 10);
+      case 8:
+      case 9:
+        return search(one, input_.pick(kShardSearchCommands));
       default:
         one.say(0, input_.pick(kShardClientCommands));
     }
@@ -79,6 +104,18 @@ class FuzzedShardPair : TamperedLink {
   }
 
  private:
+  // Unlike say(), it gives the other shard some time.
+  void search(FuzzedNode& at, std::string_view command) {
+    Session& session = at.node->connect();
+    const std::vector<std::string_view> words = base::split(command, " ");
+    bool has_run = false;
+    for (int turns = 0; turns < 8 && session.output.size() == 0; ++turns, pass_time(1, 1)) {
+      if (!has_run && session.open())
+        has_run = at.node->execute(session, words) == Execution::kDone;
+    }
+    at.node->disconnect(session);
+  }
+
   static void move_slot(FuzzedNode& from, FuzzedNode& to) {
     from.say(0, "CLUSTER MIGRATESLOTS SLOTSRANGE 5061 5061 NODE " +
                     to.say(0, "CLUSTER MYID").substr(5, 40));

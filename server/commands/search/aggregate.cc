@@ -7,6 +7,7 @@
 #include "server/commands/search/query_job.h"
 #include "server/commands/search/query_start.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/stats/call_report.h"
@@ -63,8 +64,9 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
   void open_cursor(std::string_view index) {
     constexpr uint64_t kMostNumber = uint64_t{1} << 52;  // exact as a double, as in JavaScript
     do {
-      cursor_ = 1 + task_.host.random() % kMostNumber;
-    } while (long_searches_.cursors().contains(cursor_));
+      cursor_ = task_.host.random() % kMostNumber;
+      if (merges()) cursor_ = cursor_at_shard(cursor_, task_.log.disk().identity().incarnation);
+    } while (cursor_ == 0 || long_searches_.cursors().contains(cursor_));
     long_searches_.cursors()[cursor_].index = index;
     budget_.check_limits(0);  // many small cursors add up
   }

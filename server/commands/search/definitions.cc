@@ -19,8 +19,6 @@
 namespace kvorum::server {
 namespace {
 
-constexpr storage::Hlc kFirstStamp{1};  // 0 means that a definition has none yet
-
 std::string obstacle_to_indexes(CommandContext& context) {
   Node& node = context.node;
   if (context.session.database != storage::kIndexedDatabase)
@@ -83,14 +81,14 @@ void ft_alter_command(CommandContext& context) {
   search::ArgumentReader in(context.arguments.subspan(2));
   // As in Redis, without SKIPINITIALSCAN the index gets the keys that it skipped at its creation.
   const bool ends_skipping = !in.accept("SKIPINITIALSCAN") && named->definition.ok() &&
-                             named->definition->least_stamp > kFirstStamp;
+                             named->definition->least_stamp > search::kFirstStamp;
   if (!in.accept("SCHEMA")) in.fail("ALTER must be followed by SCHEMA");
   if (!in.accept("ADD")) in.fail("Unknown action passed to ALTER SCHEMA");
   if (in.left() == 0) in.fail("No fields provided");
   if (!in.status().ok()) return context.reply.error(base::view(in.status().message()));
   const absl::StatusOr<std::string> altered = search::with_more_fields(
       named->name,
-      ends_skipping ? search::with_least_stamp(named->stored, kFirstStamp) : named->stored,
+      ends_skipping ? search::with_least_stamp(named->stored, search::kFirstStamp) : named->stored,
       context.arguments.last(in.left()));
   if (altered.ok()) {
     if (!check_features(context, *search::decode_definition(named->name, *altered))) return;
@@ -103,6 +101,16 @@ void ft_alter_command(CommandContext& context) {
   context.reply.ok();
 }
 
+std::optional<bool> drops_keys(const CommandContext& context) {
+  const bool by_default = context.command.name == "ft.drop";
+  // redis-py up to 5.3 sends an empty argument where it means none.
+  const std::string_view option = context.arguments.size() == 3 ? context.arguments[2] : "";
+  if (option.empty()) return by_default;
+  if (is_word(option, by_default ? "KEEPDOCS" : "DD")) return !by_default;
+  // Redis replicates the deletions separately.
+  return is_word(option, "_FORCEKEEPDOCS") ? std::optional(false) : std::nullopt;
+}
+
 // FT.DROPINDEX index [DD], FT.DROP index [KEEPDOCS]
 void ft_dropindex_command(CommandContext& context) {
   if (context.arguments.size() > 3) return reply_wrong_arity(context);
@@ -111,16 +119,12 @@ void ft_dropindex_command(CommandContext& context) {
     if (context.command.name == "ft._dropindexifx") return context.reply.ok();
     return context.reply.error("Unknown Index name");  // Redis OM compares the whole text
   }
-  bool with_keys = context.command.name == "ft.drop";
-  // redis-py up to 5.3 sends an empty argument where it means none.
-  const std::string_view option = context.arguments.size() == 3 ? context.arguments[2] : "";
-  if (is_word(option, with_keys ? "KEEPDOCS" : "DD")) {
-    with_keys = !with_keys;
-  } else if (is_word(option, "_FORCEKEEPDOCS")) {  // Redis replicates the deletions separately
-    with_keys = false;
-  } else if (!option.empty()) {
-    return context.reply.error(base::concat("Unknown argument `", search::excerpt(option), "`"));
+  const std::optional<bool> option = drops_keys(context);
+  if (!option.has_value()) {
+    return context.reply.error(
+        base::concat("Unknown argument `", search::excerpt(context.arguments[2]), "`"));
   }
+  const bool with_keys = *option;
   if (!check_index_rights(context, named->definition, with_keys ? kReadsAndWritesKey : kReadsKey))
     return;
   if (with_keys) {

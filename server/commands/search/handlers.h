@@ -1,6 +1,8 @@
 // The handlers of the search commands, for table.cc. Each has its syntax above its definition.
 #pragma once
 
+#include <optional>
+
 #include "server/engine/command/command.h"
 
 namespace kvorum::server {
@@ -26,6 +28,8 @@ void everywhere(CommandContext& context) {
 void ft_alter_command(CommandContext& context);
 void ft_create_command(CommandContext& context);
 void ft_dropindex_command(CommandContext& context);
+// Whether FT.DROPINDEX or FT.DROP deletes the keys too. Nullopt: its option is unknown.
+std::optional<bool> drops_keys(const CommandContext& context);
 void ft_list_command(CommandContext& context);
 
 // dictionaries.cc

@@ -27,13 +27,10 @@ class PageWriter {
  public:
   void add(const search::aggregate::Row& row);
   [[nodiscard]] size_t bytes() const { return rows_.size(); }
-  [[nodiscard]] bool is_full() const { return bytes() >= kFullBytes; }
   // It is then empty again.
   void reply(resp::ReplyWriter& reply, const PageHead& head);
 
  private:
-  static constexpr size_t kFullBytes = 256 << 10;
-
   std::string rows_;
 };
 

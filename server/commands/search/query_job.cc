@@ -33,8 +33,9 @@ QueryJob::QueryJob(CommandContext& context, search::Index& index, uint64_t timeo
       protocol_(context.reply.protocol()) {
   take_over_patterns(context.session);
   if (role_ == SearchRole::kMerge) parts_.emplace(context.session.reads.parts, index, budget_);
-  if (role_ == SearchRole::kPart && !context.session.proxy.part->counts.empty()) {
-    if (!counts_.add(context.session.proxy.part->counts))
+  if (role_ == SearchRole::kPart) page_bytes_ = context.session.proxy.part->options.page_bytes;
+  if (role_ == SearchRole::kPart && !context.session.proxy.part->options.counts.empty()) {
+    if (!counts_.add(context.session.proxy.part->options.counts))
       budget_.fail(absl::DataLossError("ERR a shard has sent counts that this one cannot read"));
     basis_.counts = &counts_;
   }
@@ -66,7 +67,7 @@ bool QueryJob::release() {
 
 bool QueryJob::proceed() {
   has_all_rows_ = make_rows();
-  return has_all_rows_ || page_.is_full();
+  return has_all_rows_ || page_is_full();
 }
 
 bool QueryJob::make_rows() {
@@ -80,7 +81,7 @@ void QueryJob::send_row(const search::aggregate::Row& row) {
   if (!budget_.may_allocate(3 * search::aggregate::bytes_of(row))) return;
   page_.add(row);
   ++row_count_;
-  if (page_.is_full()) budget_.set_slice_over(true);
+  if (page_is_full()) budget_.set_slice_over(true);
 }
 
 bool QueryJob::continues_part(CommandContext& context) {

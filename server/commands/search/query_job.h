@@ -86,6 +86,7 @@ class QueryJob : public SlicedQuery {
 
  private:
   bool proceed() final;
+  [[nodiscard]] bool page_is_full() const { return page_.bytes() > page_bytes_; }
   void take_over_patterns(const Session& session);
   void reply_or_fail(CommandContext& context);
   [[nodiscard]] ProfileTotals profile_totals() const;
@@ -98,6 +99,7 @@ class QueryJob : public SlicedQuery {
   std::list<search::Search> searches_;
   std::optional<PageReader> parts_;
   PageWriter page_;
+  size_t page_bytes_ = SIZE_MAX;
   bool has_all_rows_ = false;
   resp::Protocol protocol_;
   // The rows lie in pieces, so neither their growth nor the reply copies all of them.

@@ -45,7 +45,7 @@ void start_query(CommandContext& context, ParsedQuery<Plan> query) {
   ShownValues shown;
   if (!check_parts(context) || !leave_out_expired(context, query.named, &shown)) return;
   const ShardPart* const part = context.session.proxy.part;
-  if (part != nullptr && part->counts.empty() && needs_counts(query.plan)) {
+  if (part != nullptr && part->options.counts.empty() && needs_counts(query.plan)) {
     return reply_counts(context, *query.named.index, [&](const search::SearchBasis& basis) {
       return count_for(query.plan, basis);
     });

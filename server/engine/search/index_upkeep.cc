@@ -132,7 +132,8 @@ NamedIndex* IndexUpkeep::open(std::string_view name) {
 
 search::QueryDefaults IndexUpkeep::defaults_for(const Session& session,
                                                 const NamedIndex& named) const {
-  search::QueryDefaults defaults = session.proxy.part != nullptr    ? session.proxy.part->defaults
+  search::QueryDefaults defaults = session.proxy.part != nullptr
+                                       ? session.proxy.part->options.defaults
                                    : session.reads.parts != nullptr ? session.reads.parts->defaults
                                                                     : query_defaults(task_.options);
   defaults.synonyms = {task_.keyspace(), named.name};

@@ -3,6 +3,7 @@
 // server/shards/search/ carries them. Belongs to the loop.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -27,12 +28,18 @@ enum class PartOutcome : uint8_t {
   kWasDone = 3,   // the shard had this change already, so an error only says that
 };
 
+// What the asked leader adds to the client's command.
+struct PartOptions {
+  search::QueryDefaults defaults = {};  // without synonyms
+  std::string counts = {};              // search::Counts::encode(); empty before they are summed
+  size_t page_bytes = 0;                // a page ends with the row that passes this
+  // A change only replies with what it would change. An empty string fits any other.
+  bool only_checks = false;
+};
+
 // In a session that runs a part for the asked leader.
 struct ShardPart {
-  // --- From the asked leader.
-  search::QueryDefaults defaults;  // without synonyms
-  std::string counts;              // search::Counts::encode(); empty before they are summed
-  std::string index;               // that argument 1 of a change stands for; empty: none
+  PartOptions options;
 
   // --- From the handler.
   PartOutcome outcome = PartOutcome::kLastPage;
@@ -69,6 +76,14 @@ class GatheredParts {
   // note.
   std::function<void()> on_news;
 };
+
+// A cursor's number ends in so many bits of the id of the shard that has it.
+inline constexpr int kShardBitsOfCursor = 20;
+[[nodiscard]] constexpr uint64_t cursor_at_shard(uint64_t number,
+                                                 const std::array<uint8_t, 16>& shard) {
+  const uint64_t mark = uint64_t{shard[0]} << 12 | uint64_t{shard[1]} << 4 | (shard[2] & 15U);
+  return number >> kShardBitsOfCursor << kShardBitsOfCursor | mark;
+}
 
 // For a command that merges the parts of all shards, if there are several.
 [[nodiscard]] constexpr bool reads_all_shards(const Command& command) {

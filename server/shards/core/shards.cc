@@ -47,6 +47,22 @@ bool meets_arrival(const storage::ShardMap& map, const ShardStatus& status, cons
                              [](const QueuedCommand& each) { return is_flush(*each.command); });
 }
 
+// Null if it is this shard's, or nobody's.
+const storage::Shard* other_shard_with_cursor(const storage::ShardMap& map, std::string_view word) {
+  const uint64_t cursor = base::parse_integer<uint64_t>(word).value_or(0);
+  const auto has_it = [&](const storage::Shard& each) {
+    return cursor_at_shard(cursor, each.id) == cursor;
+  };
+  const auto found = std::ranges::find_if(map.shards, has_it);
+  return found == map.shards.end() || has_it(map.shards[map.self]) ? nullptr : &*found;
+}
+
+// Clients expect an IPv6 address without brackets.
+std::string redirection_to(size_t slot, const storage::Shard& shard) {
+  const HostAndPort leader = split_address(shard.leader_address()).value_or(HostAndPort());
+  return base::concat(slot, " ", leader.host, ":", leader.port);
+}
+
 }  // namespace
 
 Shards::Shards(ShardContext context)
@@ -111,8 +127,15 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
                                               resp::Arguments arguments, Refusal& refusal) const {
   if (context_.status.alone_or_stopped) return false;  // it serves no keys: guard() refuses later
   SlotOfCall call = slot_of_call(context_.commands, session, {command, arguments});
+  const bool seeks_cursor =
+      (command.flags & command_flag::kOfCursor) && !session.multi.open && !session.inside.any();
+  const storage::Shard* const with_cursor =
+      seeks_cursor ? other_shard_with_cursor(*state_.map(), arguments[3]) : nullptr;
   if (call.refusal) {
     refusal = std::move(call.refusal);
+  } else if (with_cursor != nullptr) {
+    // After -MOVED, clients would change their map of slots, and send it to any node again.
+    refusal.reason = base::concat("ASK ", redirection_to(0, newest(*with_cursor)));
   } else if (meets_arrival(*state_.map(), context_.status, session, command, call.slot)) {
     refusal = {RefusalKind::kTryAgain,
                "Slots are moving to this shard, and the sender has not handed them over yet"};
@@ -121,11 +144,8 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
   } else if (session.inside.script) {
     refusal.reason = "ERR Script attempted to access a non local key in a cluster node";
   } else {
-    // Clients expect an IPv6 address without brackets.
-    const HostAndPort owner =
-        split_address(newest(state_.map()->owner_of(*call.slot)).leader_address())
-            .value_or(HostAndPort());
-    refusal = {RefusalKind::kMoved, base::concat(*call.slot, " ", owner.host, ":", owner.port)};
+    refusal = {RefusalKind::kMoved,
+               redirection_to(*call.slot, newest(state_.map()->owner_of(*call.slot)))};
   }
   return true;
 }

@@ -198,17 +198,18 @@ void append(const PartRequest& request, std::string& out) {
   append_sized(command.user, out);
   append_varint(command.protocol == resp::Protocol::kResp3 ? 1 : 0, out);
   append_varint(command.no_touch ? 1 : 0, out);
-  append_varint(static_cast<uint64_t>(command.defaults.dialect), out);
-  append_varint(std::to_underlying(command.defaults.scoring), out);
-  append_varint(command.defaults.timeout_ms, out);
-  append_varint(command.defaults.shortest_affix, out);
-  append_sized(command.counts, out);
-  append_sized(command.index, out);
+  append_varint(static_cast<uint64_t>(command.options.defaults.dialect), out);
+  append_varint(std::to_underlying(command.options.defaults.scoring), out);
+  append_varint(command.options.defaults.timeout_ms, out);
+  append_varint(command.options.defaults.shortest_affix, out);
+  append_sized(command.options.counts, out);
+  append_varint(command.options.page_bytes, out);
+  append_varint(command.options.only_checks ? 1 : 0, out);
 }
 
 PartRequest read_part_request(FieldReader& fields) {
   using Kind = PartRequest::Kind;
-  PartRequest request{fields.number(), Kind{fields.number(std::to_underlying(Kind::kTakeTurn))}};
+  PartRequest request{fields.number(), Kind{fields.number(std::to_underlying(Kind::kLock))}};
   if (request.kind != Kind::kRun) return request;
   PartCommand& command = request.command;
   base::LongLoop loop;
@@ -218,12 +219,13 @@ PartRequest read_part_request(FieldReader& fields) {
   command.user = fields.text();
   command.protocol = fields.flag() ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
   command.no_touch = fields.flag();
-  command.defaults = {
+  command.options.defaults = {
       fields.number(4),
       search::Scoring{fields.number(std::to_underlying(search::Scoring::kDocScore))},
       fields.number(), fields.number()};
-  command.counts = fields.text();
-  command.index = fields.text();
+  command.options.counts = fields.text();
+  command.options.page_bytes = fields.number();
+  command.options.only_checks = fields.flag();
   return request;
 }
 

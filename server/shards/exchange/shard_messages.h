@@ -173,9 +173,7 @@ struct PartCommand {
   std::string user;
   resp::Protocol protocol = resp::Protocol::kResp2;
   bool no_touch = false;
-  // See ShardPart.
-  search::QueryDefaults defaults = {};
-  std::string counts = {}, index = {};
+  PartOptions options = {};
 };
 
 // Each but kEnd gets one reply, before which only kEnd may follow it.
@@ -184,7 +182,7 @@ struct PartRequest {
     kRun = 0,
     kNextPage = 1,
     kEnd = 2,
-    kTakeTurn = 3,  // is answered when all earlier calls of this kind have ended
+    kLock = 3,  // is answered when all earlier calls of this kind have ended
   };
 
   uint64_t call = 0;

@@ -30,7 +30,7 @@ std::string content_of(std::string reply) {
 
 Gathering::Gathering(LeaderParts parts, PartCalls& calls, shard_link::PartCommand command)
     : Inquiry(parts, calls, std::move(command)) {
-  defaults = command_.defaults;
+  defaults = command_.options.defaults;
 }
 
 void Gathering::advance() {
@@ -51,9 +51,9 @@ absl::Status Gathering::status() const {
 base::Steps Gathering::gather() {
   for (;; co_await pause()) {
     co_await attempt();
-    if (trouble_.empty() && error_.empty()) break;
+    if (retryable_error_.empty() && error_.empty()) break;
     open_.clear();
-    if (error_.empty() && !may_try_again()) error_ = trouble_;
+    if (error_.empty() && !may_try_again()) error_ = retryable_error_;
     if (!error_.empty()) break;
   }
   command_ = {};
@@ -61,10 +61,12 @@ base::Steps Gathering::gather() {
 
 base::Steps Gathering::attempt() {
   for (const storage::Shard& shard : reachable_shards(owns_slots)) open_.push_back(call(shard));
-  command_.counts.clear();
-  while (trouble_.empty() && error_.empty()) {
+  command_.options.counts.clear();
+  command_.options.page_bytes = calls_.page_bytes();
+  while (retryable_error_.empty() && error_.empty()) {
     co_await round();
-    if (!trouble_.empty() || !error_.empty() || replies_.front()->outcome != PartOutcome::kCounts)
+    if (!retryable_error_.empty() || !error_.empty() ||
+        replies_.front()->outcome != PartOutcome::kCounts)
       break;
     sum_counts();
   }
@@ -73,14 +75,15 @@ base::Steps Gathering::attempt() {
 base::Steps Gathering::round() {
   for (const auto& each : open_) each->ask(shard_link::PartRequest::Kind::kRun, command_);
   co_await await_replies(open_);
-  if (!trouble_.empty()) co_return;
+  if (!retryable_error_.empty()) co_return;
   replies_.clear();
   for (const auto& each : open_) replies_.emplace_back(each->take_reply());
   check_replies();
-  if (trouble_.empty() && error_.empty()) check_slots();
+  if (retryable_error_.empty() && error_.empty()) check_slots();
 }
 
-// What is wrong with a query is the same at all shards, and has no code or ERR.
+// An error with ERR or without a code is about the query, and equal at all shards, so it names
+// none.
 void Gathering::fail(std::string_view error, const PartCall& from) {
   std::string with_shard = error_at_shard(error, from.address);
   error_ = with_shard.starts_with("ERR ") ? std::string(error) : std::move(with_shard);
@@ -93,20 +96,20 @@ void Gathering::check_replies() {
   const auto has_counts = [](const auto& reply) { return reply->outcome == PartOutcome::kCounts; };
   for (size_t i = 0; i < open_.size(); ++i) {
     const std::string_view error = error_in(*replies_[i]);
-    if (is_passing_error(error)) {
-      trouble_ = error_at_shard(error, open_[i]->address);
+    if (is_transient_error(error)) {
+      retryable_error_ = error_at_shard(error, open_[i]->address);
     } else if (replies_[i]->digest != digest_ && !error.starts_with("NOPERM ")) {
-      trouble_ =
+      retryable_error_ =
           base::concat("ERR The shard of ", open_[i]->address,
                        replies_[i]->digest == 0 ? " lacks the index '" : " differs in the index '",
-                       search::excerpt(name),
-                       "': repeat the command that has changed it, or see SHARD ALIGN INDEXES");
+                       search::excerpt(name), kHowToAlignIndex);
     } else if (!error.empty()) {
       return fail(error, *open_[i]);
     }
   }
   const auto counted = static_cast<size_t>(std::ranges::count_if(replies_, has_counts));
-  if (trouble_.empty() && counted != 0 && (counted != open_.size() || !command_.counts.empty()))
+  if (retryable_error_.empty() && counted != 0 &&
+      (counted != open_.size() || !command_.options.counts.empty()))
     error_ = "ERR The shards understand the query differently: do they run the same release?";
 }
 
@@ -120,10 +123,10 @@ void Gathering::check_slots() {
     if (first != next) {
       const size_t slot = std::min(first, next);
       const storage::ShardMap* const map = parts_.state.map();
-      trouble_ = base::concat("TRYAGAIN Slot ", slot, " is moving");
+      retryable_error_ = base::concat("TRYAGAIN Slot ", slot, " is moving");
       if (map != nullptr)
-        trouble_ += " from or to the shard of " + map->owner_of(slot).leader_address();
-      // Only its receiver tells who has a slot, so that may be a shard which is down.
+        retryable_error_ += " from or to the shard of " + map->owner_of(slot).leader_address();
+      // The slot's new owner may be a shard that is down. If so, that is reported instead.
       std::ignore = reachable_shards([](const storage::ShardMap& all, const storage::Shard& each) {
         return !all.is_gone(each);
       });
@@ -139,7 +142,7 @@ void Gathering::sum_counts() {
     if (!sums.add(content_of(std::move(reply->bytes))))
       error_ = "ERR A shard has sent counts that this one cannot read";
   }
-  command_.counts = sums.encode();
+  command_.options.counts = sums.encode();
 }
 
 std::optional<GatheredParts::Page> Gathering::take_page(size_t part) {

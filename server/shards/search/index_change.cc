@@ -3,8 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "server/engine/node.h"
-#include "server/engine/search/index_upkeep.h"
+#include "storage/search/errors.h"
 
 namespace kvorum::server {
 namespace {
@@ -15,7 +14,7 @@ std::string encoded_error(std::string_view error) {
   return bytes;
 }
 
-// The replies of FT.DICTADD and FT.DICTDEL are numbers of words, and longer ones are greater.
+// Compares two encoded integer replies, as of FT.DICTADD and FT.DICTDEL.
 bool counts_more(std::string_view reply, std::string_view other) {
   return std::pair(reply.size(), reply) > std::pair(other.size(), other);
 }
@@ -24,7 +23,7 @@ bool counts_more(std::string_view reply, std::string_view other) {
 
 void IndexChange::advance() {
   if (has_ended() || steps_.advance()) return;
-  turn_.clear();
+  lock_.clear();
   std::exchange(done_, nullptr)(std::move(reply_));
 }
 
@@ -40,8 +39,8 @@ void IndexChange::fail(std::string_view error) {
     reply_ = encoded_error(error);
     return;
   }
-  // Clients take the codes of passing errors to mean that nothing has happened.
-  const std::string text = is_passing_error(error)
+  // Clients take the codes of transient errors to mean that nothing has happened.
+  const std::string text = is_transient_error(error)
                                ? base::concat("TIMEOUT", error.substr(error.find(' ')))
                                : std::string(error);
   reply_ = encoded_error(base::concat(text, text.ends_with('.') ? "" : ".",
@@ -58,38 +57,72 @@ std::vector<storage::Shard> IndexChange::shards_left() {
 
 base::Steps IndexChange::change() {
   while (!has_failed_) {
+    // Another change may have come in between, so this one is made again everywhere.
+    if (!lock_.empty() && lock_.front()->is_lost()) {
+      lock_.clear();
+      confirmed_.clear();
+      is_checked_ = false;
+    }
     std::vector<storage::Shard> left = shards_left();
-    if (!trouble_.empty()) {
-      if (!may_try_again()) co_return fail(trouble_);
+    if (!retryable_error_.empty()) {
+      if (!may_try_again()) co_return fail(retryable_error_);
       co_await pause();
     } else if (left.empty()) {
       co_return;
-    } else if (turn_.empty()) {
-      co_await take_turn(left.front());
+    } else if (lock_.empty()) {
+      // Not every leader reaches a removed shard.
+      co_await take_lock(*std::ranges::min_element(left, {}, &storage::Shard::removed));
+    } else if (!is_checked_) {
+      co_await check_at(std::move(left));
     } else {
-      const storage::ShardId& self = parts_.context.cluster.identity().incarnation;
-      if (std::ranges::contains(left, self, &storage::Shard::id))
-        std::erase_if(left, [&](const storage::Shard& each) { return each.id != self; });
+      if (std::ranges::contains(left, self_, &storage::Shard::id))
+        std::erase_if(left, [&](const storage::Shard& each) { return each.id != self_; });
       co_await change_at(std::move(left));
     }
   }
 }
 
-base::Steps IndexChange::take_turn(const storage::Shard& at) {
-  turn_.push_back(call(at));
-  turn_.front()->ask(shard_link::PartRequest::Kind::kTakeTurn);
-  co_await await_replies(turn_);
-  if (!trouble_.empty()) co_return turn_.clear();
-  if (const auto* named = parts_.context.node.index_upkeep().find(command_.words[1]))
-    command_.index = named->name;
+base::Steps IndexChange::take_lock(const storage::Shard& at) {
+  lock_.push_back(call(at));
+  lock_.front()->ask(shard_link::PartRequest::Kind::kLock);
+  co_await await_replies(lock_);
 }
 
-base::Steps IndexChange::change_at(std::vector<storage::Shard> shards) {
+IndexChange::Calls IndexChange::ask(const std::vector<storage::Shard>& shards, bool only_checks) {
+  command_.options.only_checks = only_checks;
   Calls calls;
   for (const storage::Shard& shard : shards) {
     calls.push_back(call(shard));
     calls.back()->ask(shard_link::PartRequest::Kind::kRun, command_);
   }
+  return calls;
+}
+
+base::Steps IndexChange::check_at(std::vector<storage::Shard> shards) {
+  constexpr std::string_view kFitsAny = "$0\r\n\r\n";
+  const Calls calls = ask(shards, /*only_checks=*/true);
+  co_await await_replies(calls);
+  if (!retryable_error_.empty()) co_return;
+  for (const auto& each : calls) {
+    shard_link::PartReply reply = each->take_reply();
+    if (const std::string_view error = error_in(reply); is_transient_error(error)) {
+      retryable_error_ = error_at_shard(error, each->address);
+    } else if (!error.empty()) {
+      co_return fail(each->shard == self_ ? error : error_at_shard(error, each->address));
+    } else if (reply.bytes != kFitsAny && target_.empty()) {
+      target_ = std::move(reply.bytes);
+      target_address_ = each->address;
+    } else if (reply.bytes != kFitsAny && reply.bytes != target_) {
+      co_return fail(base::concat("ERR The shards of ", target_address_, " and ", each->address,
+                                  " differ in the index '", search::excerpt(command_.words[1]),
+                                  kHowToAlignIndex));
+    }
+  }
+  is_checked_ = retryable_error_.empty();
+}
+
+base::Steps IndexChange::change_at(std::vector<storage::Shard> shards) {
+  const Calls calls = ask(shards, /*only_checks=*/false);
   has_begun_ = true;
   co_await await_replies(calls);
   for (const auto& each : calls) {
@@ -100,10 +133,10 @@ base::Steps IndexChange::change_at(std::vector<storage::Shard> shards) {
 void IndexChange::note_reply(const PartCall& from, shard_link::PartReply reply) {
   const std::string_view error = error_in(reply);
   const bool was_done = reply.outcome == PartOutcome::kWasDone;
-  if (is_passing_error(error)) {
-    trouble_ = error_at_shard(error, from.address);
+  if (is_transient_error(error)) {
+    retryable_error_ = error_at_shard(error, from.address);
   } else if (!error.empty() && !was_done) {
-    has_begun_ = !confirmed_.empty();
+    has_begun_ = !reply_.empty();
     fail(has_begun_ ? error_at_shard(error, from.address) : error);
   } else {
     confirmed_.insert(from.shard);

@@ -1,7 +1,11 @@
-// Runs a command that changes an index, an alias, synonyms or a dictionary at all shards. Such
-// changes take turns at the shard with the lowest id, so all shards get them in one order. This
-// shard goes first, and its refusal is the reply. Nothing is stored: a repeated command finds what
-// is left to do. Belongs to the loop.
+// Runs a command that changes an index, an alias, synonyms or a dictionary at all shards:
+//
+// 1. It takes a lock at the shard with the lowest id, so all shards get such changes in one order.
+// 2. Each shard admits the command, and names what it would change. The answers must agree.
+// 3. This shard runs it. Its refusal is the reply.
+// 4. The others run it.
+//
+// Nothing is stored: a repeated command finds what is left to do. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -31,19 +35,25 @@ class IndexChange final : public Inquiry {
   using Calls = std::vector<std::unique_ptr<PartCall>>;
 
   base::Steps change();
-  base::Steps take_turn(const storage::Shard& at);
+  base::Steps take_lock(const storage::Shard& at);
+  base::Steps check_at(std::vector<storage::Shard> shards);
+  [[nodiscard]] Calls ask(const std::vector<storage::Shard>& shards, bool only_checks);
   base::Steps change_at(std::vector<storage::Shard> shards);
   void note_reply(const PartCall& from, shard_link::PartReply reply);
   // Those that have yet to confirm the change.
   [[nodiscard]] std::vector<storage::Shard> shards_left();
   void fail(std::string_view error);
 
+  const storage::ShardId self_ = parts_.context.cluster.identity().incarnation;
   std::function<void(std::string)> done_;
-  Calls turn_;  // at most one
+  Calls lock_;  // at most one
+  // What the first shard has said that it would change. It outlasts a lost lock, as an alias may be
+  // moved meanwhile.
+  std::string target_, target_address_;
   std::set<storage::ShardId> confirmed_;
   std::string reply_;                // empty until a shard has confirmed
   bool reply_is_of_change_ = false;  // and not of a shard that had it already
-  bool has_begun_ = false, has_failed_ = false;
+  bool is_checked_ = false, has_begun_ = false, has_failed_ = false;
   base::Steps steps_ = change();
 };
 

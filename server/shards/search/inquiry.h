@@ -23,7 +23,7 @@ class Inquiry {
 
   // Goes on as far as it can.
   virtual void advance() = 0;
-  // This leader has gone, and with it all that the constructor has got.
+  // This node is no longer the leader. The constructor's arguments must not be used any more.
   virtual void abandon() = 0;
 
  protected:
@@ -33,23 +33,23 @@ class Inquiry {
   [[nodiscard]] std::unique_ptr<PartCall> call(const storage::Shard& shard) {
     return calls_.open(shard, [this] { advance(); });
   }
-  // The shards that `takes_part` names, in the order of their ids. Sets trouble_ instead if one of
-  // them cannot be called.
+  // The shards that `takes_part` names, in the order of their ids. Sets retryable_error_ instead if
+  // one of them cannot be called.
   [[nodiscard]] std::vector<storage::Shard> reachable_shards(
       absl::FunctionRef<bool(const storage::ShardMap&, const storage::Shard&)> takes_part);
-  // Until each call has a reply, or one is lost, which sets trouble_.
+  // Until each call has a reply, or one is lost, which sets retryable_error_.
   base::Steps await_replies(const std::vector<std::unique_ptr<PartCall>>& calls);
-  // Call it after trouble. False: the time is up.
+  // Call it after such an error. False: the time is up.
   [[nodiscard]] bool may_try_again();
   base::Steps pause();
 
   const LeaderParts parts_;
   PartCalls& calls_;
   shard_link::PartCommand command_;
-  std::string trouble_;  // the error if the attempt is the last one; empty: none
+  std::string retryable_error_;  // the error if the attempt is the last one; empty: none
 
  private:
-  std::optional<int64_t> first_trouble_us_;
+  std::optional<int64_t> first_error_us_;
   int64_t pause_us_ = 500;
 };
 

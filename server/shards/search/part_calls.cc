@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/host/memory_budget.h"
 
 namespace kvorum::server {
 
@@ -32,7 +33,7 @@ PartCall::~PartCall() {
 void PartCall::ask(PartRequest::Kind kind, const shard_link::PartCommand& command) {
   if (calls_ == nullptr) return;
   is_open_ = true;
-  holds_turn_ |= kind == PartRequest::Kind::kTakeTurn;
+  holds_lock_ |= kind == PartRequest::Kind::kLock;
   if (channel_ == nullptr) return calls_->runner_.receive(nullptr, {number_, kind, command});
   channel_->send(encode(PartRequest{number_, kind, command}));
   calls_->parts_.context.status.has_parts_to_serve = true;
@@ -67,18 +68,46 @@ std::unique_ptr<PartCall> PartCalls::open(const storage::Shard& shard,
                     : new PartCall(*this, to->status.sender, to->channel, std::move(on_news)));
 }
 
+size_t PartCalls::page_bytes() const {
+  constexpr uint64_t kLeastBytes = 4 << 10, kMostBytes = 256 << 10, kUsualLimit = uint64_t{1} << 30;
+  constexpr uint64_t kPartOfLimit = 64;
+  const uint64_t limit = parts_.context.task.options.memory_limit;
+  const uint64_t for_all = (limit == 0 ? kUsualLimit : limit) / kPartOfLimit;
+  return std::clamp(for_all / (all_.size() + 1), kLeastBytes, kMostBytes);
+}
+
+// A long reply is a bulk string, which begins with its length.
+bool PartCalls::reserve_rest(std::string& bytes) const {
+  constexpr size_t kFramingBytes = 32;
+  const std::string_view length = std::string_view(bytes).substr(0, bytes.find('\r'));
+  const size_t whole =
+      base::parse_integer<uint32_t>(length.substr(length.empty() ? 0 : 1)).value_or(0) +
+      kFramingBytes;
+  const TaskContext& task = parts_.context.task;
+  if (MemoryBudget::is_notable(whole, task.options) && !task.heap_room.has(whole)) return false;
+  bytes.reserve(whole);
+  return true;
+}
+
 void PartCalls::receive(const LinkChannel* from, shard_link::PartReply piece) {
   const auto row = all_.find(piece.call);
   if (row == all_.end() || row->second->channel_.get() != from) return;
   PartCall& call = *row->second;
-  if (call.has_reply() || call.is_lost_) return;
+  if (call.has_reply() || call.is_lost_ || !call.is_open_) return;
   if (call.reply_.has_value()) {
     base::append_long(call.reply_->bytes, piece.bytes);
     piece.bytes = std::move(call.reply_->bytes);
+  } else if (piece.has_more_pieces && !reserve_rest(piece.bytes)) {
+    call.ask(PartRequest::Kind::kEnd);
+    piece = {piece.call,
+             PartOutcome::kLastPage,
+             {},
+             piece.digest,
+             "-OOM Its rows do not fit into the asked leader's memory-limit\r\n"};
   }
   call.reply_ = std::move(piece);
   if (!call.has_reply()) return;
-  call.is_open_ = call.holds_turn_ || call.reply_->outcome == PartOutcome::kPage ||
+  call.is_open_ = call.holds_lock_ || call.reply_->outcome == PartOutcome::kPage ||
                   call.reply_->outcome == PartOutcome::kCounts;
   std::invoke(auto(call.on_news_));  // a copy, as it may free the call
 }
@@ -105,7 +134,7 @@ std::string_view error_in(const shard_link::PartReply& reply) {
   return bytes.starts_with('-') ? bytes.substr(1, bytes.find('\r') - 1) : "";
 }
 
-bool is_passing_error(std::string_view error) {
+bool is_transient_error(std::string_view error) {
   return std::ranges::any_of(
       std::array{"TRYAGAIN ", "TIMEOUT ", "CLUSTERDOWN ", "BUSY ", "NOREPLICAS "},
       [&](std::string_view code) { return error.starts_with(code); });

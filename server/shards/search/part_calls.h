@@ -47,7 +47,7 @@ class PartCall {
   const std::function<void()> on_news_;
   std::optional<shard_link::PartReply> reply_;
   bool is_open_ = false;  // the shard keeps something for it
-  bool holds_turn_ = false, is_lost_ = false;
+  bool holds_lock_ = false, is_lost_ = false;
 };
 
 class PartCalls {
@@ -69,6 +69,9 @@ class PartCalls {
   [[nodiscard]] std::unique_ptr<PartCall> open(const storage::Shard& shard,
                                                std::function<void()> on_news);
 
+  // For the next calls. With many, the pages that wait here still take little of the memory.
+  [[nodiscard]] size_t page_bytes() const;
+
   // `from`: null for this shard.
   void receive(const LinkChannel* from, shard_link::PartReply piece);
   // Notices lost links.
@@ -81,6 +84,9 @@ class PartCalls {
  private:
   friend class PartCall;
 
+  // False: the whole reply, of which it has the first piece, would not fit into memory-limit.
+  bool reserve_rest(std::string& bytes) const;
+
   const LeaderParts parts_;
   const WhyNoLink why_no_link_;
   std::map<uint64_t, PartCall*> all_;  // by their numbers
@@ -92,10 +98,14 @@ class PartCalls {
 
 // --- For the replies.
 
+// Follows the name of an index in which shards differ.
+inline constexpr std::string_view kHowToAlignIndex =
+    "': repeat the command that failed to change it, or use SHARD ALIGN INDEXES";
+
 // Without its dash and line end; empty if it is no error.
 [[nodiscard]] std::string_view error_in(const shard_link::PartReply& reply);
 // True if asking again may help.
-[[nodiscard]] bool is_passing_error(std::string_view error);
+[[nodiscard]] bool is_transient_error(std::string_view error);
 // The error's code, then the shard, then its words.
 [[nodiscard]] std::string error_at_shard(std::string_view error, std::string_view address);
 [[nodiscard]] std::string lost_call_error(const PartCall& call);

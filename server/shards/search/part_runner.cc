@@ -42,7 +42,8 @@ class PartRunner::Part final : public SessionOwner {
   std::optional<PartRequest::Kind> request;  // until it is executed
   shard_link::PartReply reply;               // without its bytes, which the session has
   bool owes_reply = false, is_scheduled = false;
-  std::string failure;  // of its job, between two pages
+  int64_t asked_us = 0;  // TurnClock::patience_us()
+  std::string failure;   // the next reply, if it is not empty
 
  private:
   PartRunner& runner_;
@@ -61,12 +62,13 @@ void PartRunner::receive(std::shared_ptr<LinkChannel> from, PartRequest request)
   if (part == nullptr) part = std::make_unique<Part>(*this, std::move(from), request.call);
   if (request.kind != kEnd && std::exchange(part->owes_reply, true)) return;
   part->request = request.kind;
+  part->asked_us = parts_.context.task.clock.patience_us();
   ++part->session.connection.inputs;
   if (request.kind == kRun) {
     part->command = std::move(request.command);
     part->state.job = nullptr;
   }
-  if (request.kind == kTakeTurn) turns_.push_back(part.get());
+  if (request.kind == kLock) lock_queue_.push_back(part.get());
   schedule(*part);
 }
 
@@ -89,8 +91,8 @@ void PartRunner::serve(Part& part) {
   part.is_scheduled = false;
   session.looked_at();
   if (part.request == PartRequest::Kind::kEnd) return end(part);
-  if (part.request == PartRequest::Kind::kTakeTurn) {
-    if (turns_.front() != &part) return;
+  if (part.request == PartRequest::Kind::kLock) {
+    if (lock_queue_.front() != &part) return;
     part.request.reset();
     session.writer().ok();
     session.output.seal(std::nullopt, OutputKind::kRead);
@@ -113,10 +115,13 @@ std::string PartRunner::obstacle_to(Part& part) const {
     return "ERR there is no further page";
   const Command* const command = parts_.context.commands.find(part.command.words.front());
   if (command == nullptr || command->group != "search" || !command->subcommands.empty())
-    return "ERR a shard does not know the command";
-  if (parts_.context.node.access().logins().log_in_by_name(part.session, part.command.user))
-    return {};
-  return base::concat("NOPERM There is no user '", part.command.user, "': see SHARD ALIGN");
+    return "ERR Another shard does not know this search command";
+  const std::string& user = part.command.user;
+  if (!parts_.context.node.access().logins().log_in_by_name(part.session, user))
+    return base::concat("NOPERM There is no user '", user, "': see SHARD ALIGN");
+  // A user who is turned off keeps the connections at this shard, but gets no login from another.
+  const bool is_off = from != nullptr && !part.session.login.account->user().enabled();
+  return is_off ? base::concat("NOPERM The user '", user, "' is off") : "";
 }
 
 void PartRunner::run(Part& part) {
@@ -131,15 +136,13 @@ void PartRunner::run(Part& part) {
   }
   session.protocol = command.protocol;
   session.settings.no_touch = command.no_touch;
-  part.state.defaults = command.defaults;
-  part.state.counts = command.counts;
-  part.state.index = command.index;
+  part.state.options = command.options;
   if (part.state.patterns != nullptr) session.reads.patterns = std::move(part.state.patterns);
   const std::vector<std::string_view> words(command.words.begin(), command.words.end());
   if (node.execute(session, words) == Execution::kComeAgain) return;
   part.reply.slots.clear();
   if (std::exchange(part.request, std::nullopt) != PartRequest::Kind::kRun) return;
-  part.command.counts = part.state.counts = {};
+  part.command.options.counts = part.state.options.counts = {};
   // The handler has just run, so these are of the search's moment.
   const storage::ShardMap& map = *parts_.state.map();
   for (const storage::OwnedRange& range : map.ranges) {
@@ -176,14 +179,21 @@ void PartRunner::send_reply(Part& part) {
   if (piece.outcome != PartOutcome::kPage) part.state.job = nullptr;
   const bool goes_on = piece.outcome == PartOutcome::kPage ||
                        piece.outcome == PartOutcome::kCounts ||
-                       (!turns_.empty() && turns_.front() == &part);
+                       (!lock_queue_.empty() && lock_queue_.front() == &part);
   if (!goes_on) end(part);
   channel == nullptr ? reply_here_(std::move(piece)) : channel->send(encode(std::move(piece)));
 }
 
 void PartRunner::end(Part& part) {
-  if (std::erase(turns_, &part) != 0 && !turns_.empty()) schedule(*turns_.front());
+  if (std::erase(lock_queue_, &part) != 0 && !lock_queue_.empty()) schedule(*lock_queue_.front());
   all_.erase(part.key());
+}
+
+// It gives up early, as the asking leader tries again until its own time is up.
+bool PartRunner::is_held_too_long(const Part& part) const {
+  const TaskContext& task = parts_.context.task;
+  return part.request == PartRequest::Kind::kRun && part.session.reads.patterns == nullptr &&
+         task.clock.patience_us() - part.asked_us > 1000 * task.options.shard_timeout_ms / 4;
 }
 
 void PartRunner::tick() {
@@ -191,6 +201,11 @@ void PartRunner::tick() {
     if (key.first != nullptr && parts_.links.find(*key.first) == nullptr) {
       part->request = PartRequest::Kind::kEnd;
       schedule(*part);
+    }
+    if (is_held_too_long(*part)) {
+      part->failure =
+          "TRYAGAIN The command has waited too long for CLIENT PAUSE, a move or an index build";
+      parts_.context.node.waits().wake(part->session);
     }
     // The values that a cursor keeps may not fit, and its next read may come much later.
     if (const auto& job = part->state.job; !part->owes_reply && job && !job->status().ok()) {

@@ -28,7 +28,7 @@ class PartRunner {
   void receive(std::shared_ptr<LinkChannel> from, shard_link::PartRequest request);
   // Call it at the end of a turn.
   void serve();
-  // Ends the parts whose link has gone.
+  // Ends the parts whose link has gone, or that wait too long.
   void tick();
   // A reply waits for room on its link.
   [[nodiscard]] bool tick_wanted() const { return !waiting_for_room_.empty(); }
@@ -42,6 +42,7 @@ class PartRunner {
   void run(Part& part);
   // Empty if the part may run.
   [[nodiscard]] std::string obstacle_to(Part& part) const;
+  [[nodiscard]] bool is_held_too_long(const Part& part) const;
   void send_reply(Part& part);
   void end(Part& part);
 
@@ -50,7 +51,7 @@ class PartRunner {
   std::map<Key, std::unique_ptr<Part>> all_;
   std::deque<Key> scheduled_;
   std::vector<Key> waiting_for_room_;
-  std::deque<Part*> turns_;  // it is the turn of the first
+  std::deque<Part*> lock_queue_;  // the first holds the lock
 };
 
 }  // namespace kvorum::server

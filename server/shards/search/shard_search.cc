@@ -20,7 +20,7 @@ shard_link::PartCommand ShardSearch::command_of(const Session& session,
           std::string(user_name_of(session)),
           session.protocol,
           session.settings.no_touch,
-          query_defaults(parts_.context.task.options)};
+          {query_defaults(parts_.context.task.options)}};
 }
 
 std::shared_ptr<GatheredParts> ShardSearch::gather(const Session& session,

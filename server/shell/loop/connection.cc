@@ -291,8 +291,8 @@ void Connection::end_wait_for_key() {
 // A search across shards keeps all of them busy. A client that has closed only its half of the
 // connection gets the time between two calls for each command.
 void Connection::close_if_searcher_left() {
-  const bool waits =
-      session_->reads.searches_shards && (session_->waits() || session_->forwarding.commands != 0);
+  const bool waits = session_->reads.searches_shards &&
+                     (command_waits_ || session_->waits() || session_->forwarding.commands != 0);
   std::optional<uint64_t> commands;
   if (waits && server_.has_hung_up(*session_)) commands = session_->activity.commands_processed;
   if (std::exchange(commands_when_searcher_left_, commands) == commands && commands.has_value())

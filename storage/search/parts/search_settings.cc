@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <iterator>
+#include <span>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/regions/fields.h"
@@ -43,11 +45,37 @@ void visit_rows_of(const Keyspace& keyspace, std::string_view key,
   for (auto place = rows.begin(); !place.at_end(); place.next(), loop.step(4)) visit(place.row());
 }
 
-// A row without what may differ. The members of the sorted sets have no value.
-using SettingRow = std::pair<std::string_view, std::string_view>;
+// A row without what may differ. The members of the sorted sets have only a name.
+struct SettingRow {
+  auto operator<=>(const SettingRow&) const = default;
+
+  std::string_view name, value = {};
+  bool skips_keys = false;  // by SKIPINITIALSCAN
+};
 
 SettingRow setting_in(std::string_view key, const storage::Row& row) {
-  return {row.name, key == storage::kIndexesKey ? without_least_stamps(row.value) : ""};
+  if (key != storage::kIndexesKey) return {row.name};
+  const auto [stamp, rest] = split_least_stamp(row.value);
+  return {row.name, rest, stamp > kFirstStamp};
+}
+
+// Sorted. A sorted set's rows are that already.
+std::vector<SettingRow> settings_of(const Keyspace& keyspace, std::string_view key) {
+  std::vector<SettingRow> rows;
+  visit_rows_of(keyspace, key,
+                [&](const storage::Row& row) { rows.push_back(setting_in(key, row)); });
+  if (key == storage::kIndexesKey) std::ranges::sort(rows);
+  return rows;
+}
+
+// An index that skips keys goes on skipping the same ones. A new one has none to skip.
+std::string with_own_stamp(const Keyspace& keyspace, const SettingRow& row) {
+  if (!row.skips_keys) return std::string(row.value);
+  storage::Hlc stamp{kFirstStamp.value() + 1};
+  visit_rows_of(keyspace, storage::kIndexesKey, [&](const storage::Row& own) {
+    if (own.name == row.name) stamp = std::max(stamp, split_least_stamp(own.value).least_stamp);
+  });
+  return with_least_stamp(row.value, stamp);
 }
 
 // Changes of one key that all take rows, or all put them.
@@ -68,22 +96,24 @@ class ShortChanges {
   const RowTail tail_;
 };
 
-void take_rows(const Keyspace& keyspace, std::string_view key,
-               absl::flat_hash_set<SettingRow>& wanted,
+void take_rows(const Keyspace& keyspace, std::string_view key, std::span<const SettingRow> wanted,
                absl::FunctionRef<void(const storage::Effect&)> apply) {
   const bool is_hash = key == storage::kIndexesKey;
   ShortChanges taken(storage::begin_take, RowTail::kNothing);
   ShortChanges put(storage::begin_put, is_hash ? RowTail::kValue : RowTail::kScore);
-  visit_rows_of(keyspace, key, [&](const storage::Row& row) {
-    if (wanted.erase(setting_in(key, row)) == 0) taken.add({.name = row.name});
-  });
-  // The order of a hash set differs between processes, and a simulation has to repeat itself.
-  std::vector<SettingRow> lacking(wanted.begin(), wanted.end());
-  std::ranges::sort(lacking, [loop = base::LongLoop()](const auto& a, const auto& b) mutable {
+  const std::vector<SettingRow> own = settings_of(keyspace, key);
+  std::vector<SettingRow> unwanted, lacking;
+  std::ranges::set_difference(own, wanted, std::back_inserter(unwanted));
+  std::ranges::set_difference(wanted, own, std::back_inserter(lacking));
+  base::LongLoop loop;
+  for (const SettingRow& row : unwanted) {
+    taken.add({.name = row.name});
     loop.step();
-    return a < b;
-  });
-  for (const auto& [name, value] : lacking) put.add({.name = name, .value = value});
+  }
+  for (const SettingRow& row : lacking) {
+    put.add({.name = row.name, .value = with_own_stamp(keyspace, row)});
+    loop.step();
+  }
   for (const ShortChanges* changes : {&taken, &put}) {
     for (const std::string& change : changes->all) {
       apply({.kind = storage::EffectKind::kChange,
@@ -108,8 +138,9 @@ void SettingDigests::follow_indexes(const Keyspace& keyspace) {
   const WordLists synonyms(keyspace, storage::kSynonymsKey);
   visit_rows_of(keyspace, storage::kIndexesKey, [&](const storage::Row& row) {
     if (const auto index = decode_alias(row.value)) return aliases.push_back({row.name, *index});
+    const SettingRow setting = setting_in(storage::kIndexesKey, row);
     const uint64_t definition =
-        storage::hash_long(without_least_stamps(row.value), storage::hash_long(row.name, 0));
+        storage::hash_long(setting.value, storage::hash_long(row.name, setting.skips_keys ? 1 : 0));
     by_name_.emplace(row.name, digest_of_list(synonyms, list_name({row.name}), definition) | 1);
   });
   for (const auto& [alias, index] : aliases) {
@@ -141,24 +172,28 @@ uint64_t SettingDigests::of_dictionaries(const Keyspace& keyspace) {
 std::string encode_search_settings(const Keyspace& keyspace) {
   std::string bytes;
   for (const std::string_view key : storage::kSearchKeys) {
-    visit_rows_of(keyspace, key, [&](const storage::Row& row) {
-      const auto [name, value] = setting_in(key, row);
-      storage::append_varint(1, bytes);
-      storage::append_sized(name, bytes);
-      storage::append_sized(value, bytes);
-    });
-    storage::append_varint(0, bytes);
+    const std::vector<SettingRow> rows = settings_of(keyspace, key);
+    storage::append_varint(rows.size(), bytes);
+    for (base::LongLoop loop; const SettingRow& row : rows) {
+      storage::append_sized(row.name, bytes);
+      storage::append_sized(row.value, bytes);
+      storage::append_varint(row.skips_keys ? 1 : 0, bytes);
+      loop.step();
+    }
   }
   return bytes;
 }
 
 bool take_search_settings(const Keyspace& keyspace, std::string_view encoded,
                           absl::FunctionRef<void(const storage::Effect&)> apply) {
-  std::array<absl::flat_hash_set<SettingRow>, std::size(storage::kSearchKeys)> wanted;
+  std::array<std::vector<SettingRow>, std::size(storage::kSearchKeys)> wanted;
   storage::FieldReader fields(encoded);
   base::LongLoop loop;
   for (auto& rows : wanted) {
-    for (; fields.flag(); loop.step(4)) rows.insert(SettingRow{fields.text(), fields.text()});
+    for (size_t left = fields.number(); left > 0 && fields.ok(); --left, loop.step())
+      rows.push_back({fields.text(), fields.text(), fields.flag()});
+    fields.require(std::ranges::adjacent_find(rows, std::greater_equal(), &SettingRow::name) ==
+                   rows.end());
   }
   if (!fields.ok()) return false;
   for (size_t i = 0; i < wanted.size(); ++i)

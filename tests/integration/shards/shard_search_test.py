@@ -8,9 +8,11 @@ import math
 import os
 import random
 import signal
+import sys
 import threading
 import unittest
 
+from integration.memory.memory_limit_test import SANITIZED, SKIPPED, peak_mb
 from integration.migration_fixture import SEED, Refused, as_map, encode_command, value_of, wait_for
 from integration.search import drawn_texts
 from integration.search.drawn_aggregates import draw_aggregate
@@ -248,12 +250,45 @@ class LeavingClients(ShardsTest):
         for node in asked.nodes:
             with contextlib.closing(node.endpoint.connect()) as connection:
                 connection.command("CLIENT", "SETNAME", "searcher")
-                connection.send_raw(encode_command("FT.AGGREGATE i * LOAD *".split()))
+                connection.send_raw(encode_command(b"FT.AGGREGATE i * LOAD *".split()))
         wait_for(lambda: parts_run_at(other) == before + 3, "the first pages are made")
         wait_for(lambda: not any(map(waiting_clients, asked.nodes)), "the clients are closed")
         paused.nodes[0].process.send_signal(signal.SIGCONT)
         asked.leader().ask("FT.SEARCH", "i", "@n:[1 1]", "NOCONTENT")
         self.assertEqual(parts_run_at(other), before + 4)
+
+
+class SmallAskedLeader(ShardsTest):
+    LIMIT_MB = 96
+
+    def setUp(self):
+        super().setUp()
+        shards = [self.candidate(1, "--memory-limit", f"{self.LIMIT_MB}mb")]
+        shards += [self.candidate(), self.candidate()]
+        self.create(*shards)
+        self.asked = shards[0].leader()
+        self.client = self.enterContext(Deployment([shard.leader() for shard in shards]))
+        self.client.run("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")
+
+    def test_a_row_that_does_not_fit_is_not_taken(self):
+        owner = self.client.ports[2]
+        for field in range(12):
+            self.client.run("HSET", "foo", "n", 1, field, "x" * 10_000_000, port=owner)
+        with self.assertRaisesRegex(Refused, "^OOM At the shard of"):
+            self.asked.ask("FT.SEARCH", "i", "*")
+        self.assertLess(peak_mb(self.asked), self.LIMIT_MB)
+        self.assertEqual(self.asked.ask("FT.SEARCH", "i", "*", "NOCONTENT"), [1, b"foo"])
+
+    def test_many_clients_share_the_memory(self):
+        for n in range(400):
+            self.client.run("HSET", f"k{n}", "n", n, "long", "x" * 5000)
+        command = b"FT.AGGREGATE i * LOAD 1 @long GROUPBY 0 REDUCE COUNT_DISTINCT 1 @long AS n"
+        connect = self.asked.endpoint.connect
+        connections = [self.enterContext(contextlib.closing(connect())) for _ in range(300)]
+        for connection in connections:
+            connection.send_raw(encode_command(command.split()))
+        for connection in connections:
+            self.assertEqual(value_of(connection.read()), [1, [b"n", b"1"]])
 
 
 class Reshaping(ShardsTest):
@@ -306,4 +341,7 @@ class Reshaping(ShardsTest):
 
 
 if __name__ == "__main__":
+    if SANITIZED and sys.argv[1:] == ["SmallAskedLeader"]:
+        print("a sanitizer replaces jemalloc")
+        sys.exit(SKIPPED)
     unittest.main(buffer=True)

@@ -36,16 +36,16 @@ class SearchScenario : public MoveScenario {
   bool holds_search(size_t index) {
     return site(index).leader()->node()->index_upkeep().long_searches().holds_memory();
   }
-  // b gets the command at the moment when its link ends, and the client's leader gives up.
+  // The link ends when a has logged the change, and before b hears of it.
   void change_only_a(std::string_view command) {
-    EXPECT_EQ(at_leader(kB).ask("CLIENT PAUSE 60000 WRITE"), "OK");
     RegionClient client = at_leader(kA);
+    const server::RecordLog& log = node(kA).node()->log();
+    const storage::Position before = log.last();
     client.send(words_of(command));
-    run_ms(500);
+    EXPECT_TRUE(federation().run_until([&] { return log.last() != before; }, 1'000'000, 0));
     isolate(kB);
-    EXPECT_THAT(client.answer(60'000),
-                AllOf(StartsWith("-TIMEOUT The shard of node-2"), HasSubstr("repeat the command")));
-    EXPECT_EQ(at_leader(kB).ask("CLIENT UNPAUSE"), "OK");
+    EXPECT_THAT(client.answer(60'000), AllOf(StartsWith("-TIMEOUT "), HasSubstr("node-21:7000"),
+                                             HasSubstr("repeat the command")));
     reconnect();
     run_ms(3000);
   }
@@ -125,6 +125,7 @@ TEST(ShardSearchTest, ASlotThatNobodyServesGivesAnError) {
   SearchScenario story({1, 1, 1});
   EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
   story.get_stuck_at(Step::kReleased);
+  story.run_ms(6000);  // until the receiver no longer holds commands for the slot
   EXPECT_THAT(story.client(kC).ask(kBothKeys, 60'000), StartsWith("-TRYAGAIN Slot 5061 is moving"));
   story.reconnect();
   EXPECT_EQ(story.await(kC, kBothKeys, kBoth), kBoth);
@@ -194,8 +195,53 @@ TEST(ShardSearchTest, AHalfMovedAliasDropsNoOtherIndex) {
   EXPECT_EQ(story.ask(kA, "FT.ALIASADD alias i"), "OK");
   story.change_only_a("FT.ALIASUPDATE alias j");
   EXPECT_THAT(story.client(kB).ask("FT.SEARCH alias *", 60'000), HasSubstr("differs in the index"));
-  EXPECT_THAT(story.ask(kA, "FT.DROPINDEX alias DD"), HasSubstr("names another index"));
+  for (const size_t index : {kA, kB, kA})
+    EXPECT_THAT(story.ask(index, "FT.DROPINDEX alias DD"), HasSubstr("differ in the index"));
   EXPECT_EQ(story.ask(kA, kBothKeys), kBoth);
+  EXPECT_EQ(story.ask(kB, "FT.ALIASUPDATE alias j"), "OK");
+  EXPECT_EQ(story.ask(kA, "FT.DROPINDEX alias DD"), "OK");
+  EXPECT_EQ(story.ask(kA, kBothKeys), kBoth);
+}
+
+TEST(ShardSearchTest, NoChangeGoesOnTopOfAnotherDefinition) {
+  SearchScenario story({1, 1});
+  story.change_only_a("FT.ALTER i SCHEMA ADD m NUMERIC");
+  for (const char* command : {"FT.ALTER i SCHEMA ADD other TAG", "FT.DROPINDEX i DD", "FT.DROP i"})
+    EXPECT_THAT(story.ask(kA, command), HasSubstr("differ in the index")) << command;
+  EXPECT_EQ(story.ask(kA, "FLUSHALL"), "OK");
+  EXPECT_THAT(story.ask(kA, "FT.CREATE i SCHEMA other TAG"), HasSubstr("differ in the index"));
+  for (const char* command :
+       {"FT.ALTER i SCHEMA ADD z TAG", "FT.SYNUPDATE i g a", "FT.ALIASADD a i"})
+    EXPECT_THAT(story.ask(kB, command), HasSubstr("differ in the index")) << command;
+  EXPECT_EQ(story.ask(kA, "FT._LIST"), "[]");
+  EXPECT_EQ(story.ask(kA, "FT.DROPINDEX i"), "OK");
+  EXPECT_EQ(story.ask(kB, "DBSIZE"), "1");
+}
+
+TEST(ShardSearchTest, AShardThatIsPausedOrFullIsNamedAndNothingIsChanged) {
+  SearchScenario story({1, 1});
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 1"), "OK");
+  EXPECT_THAT(story.ask(kA, "FT.ALIASADD alias i"),
+              StartsWith("-OOM At the shard of node-21:7000"));
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 0"), "OK");
+  EXPECT_EQ(story.ask(kB, "CLIENT PAUSE 600000 ALL"), "OK");
+  for (const std::string_view command : {kBothKeys, std::string_view("FT.ALIASADD alias i")}) {
+    EXPECT_THAT(
+        story.client(kA).ask(command, 60'000),
+        StartsWith("-TRYAGAIN At the shard of node-21:7000: The command has waited too long"));
+  }
+  EXPECT_EQ(story.ask(kA, "FT.ALIASLIST i"), "[]");
+}
+
+TEST(ShardSearchTest, AlignLeavesSkippedKeysOut) {
+  SearchScenario story({1, 1});
+  EXPECT_EQ(story.ask(kA, "FT.CREATE j SKIPINITIALSCAN SCHEMA n NUMERIC"), "OK");
+  story.change_only_a("FT.ALTER j SKIPINITIALSCAN SCHEMA ADD g TAG");
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN INDEXES"), "OK");
+  EXPECT_EQ(story.ask(kB, "FT.SEARCH j * LIMIT 0 0"), "[0]");
+  story.change_only_a("FT.ALTER j SCHEMA ADD t TEXT");
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN INDEXES"), "OK");
+  EXPECT_EQ(story.ask(kB, "FT.SEARCH j * LIMIT 0 0"), "[2]");
 }
 
 TEST(ShardSearchTest, ChangesFromTwoShardsHaveOneOrder) {
@@ -230,10 +276,11 @@ TEST(ShardSearchTest, EachShardChecksTheRightsOfItsUserOfThatName) {
   EXPECT_EQ(client.ask("AUTH app secret"), "OK");
   EXPECT_THAT(client.ask(kBothKeys),
               AllOf(StartsWith("-NOPERM At the shard of node-2"), HasSubstr("no user 'app'")));
-  for (const std::string_view rights : {"~* -@all", "resetkeys ~other:* +@all"}) {
+  for (const std::string_view rights : {"~* -@all", "+@all off", "resetkeys ~other:*"}) {
     EXPECT_EQ(story.ask(kB, base::concat("ACL SETUSER app on ", rights)), "OK");
     EXPECT_THAT(client.ask(kBothKeys), StartsWith("-NOPERM At the shard of node-2"));
   }
+  EXPECT_THAT(client.ask("FT.DROPINDEX i"), StartsWith("-NOPERM At the shard of node-2"));
   EXPECT_EQ(story.ask(kB, "ACL SETUSER app ~*"), "OK");
   EXPECT_EQ(client.ask(kBothKeys), kBoth);
   EXPECT_EQ(story.ask(kA, "ACL SETUSER app resetkeys ~other:*"), "OK");
@@ -272,6 +319,16 @@ TEST(ShardSearchTest, ACursorKeepsItsMomentWhileItsSlotsMove) {
   EXPECT_THAT(story.ask(kA, read + " COUNT 1000"), StartsWith("[[201 "));
   story.run_ms(200);
   EXPECT_FALSE(story.holds_search(kA) || story.holds_search(kB));
+}
+
+TEST(ShardSearchTest, AnotherShardSendsAReaderToItsCursor) {
+  SearchScenario story;
+  const std::string read = story.open_cursor();
+  EXPECT_EQ(story.ask(kB, read), "-ASK 0 " + address_of(story.site(kA).leader()->id()));
+  RegionClient client = story.at_leader(kA);
+  EXPECT_EQ(client.ask("ASKING"), "OK");
+  EXPECT_THAT(client.ask(read), StartsWith("[[1 "));
+  EXPECT_THAT(story.ask(kB, "FT.CURSOR READ i 0"), StartsWith("-Cursor not found"));
 }
 
 TEST(ShardSearchTest, ACursorFailsIfAShardLosesItsPart) {

@@ -81,7 +81,9 @@ void SearchClients::change(RequestLine& line, size_t step) {
   line.open(any_node_of(federation_, random_).id());
   line.ask(changes().at(step), [=, this, &line](const resp::Reply* reply) {
     const std::string text = reply_text(reply);
-    if (fate_of(reply) == Fate::kFailed && !text.contains("Unknown index name"))
+    if (fate_of(reply) == Fate::kFailed && !text.contains("Unknown index name") &&
+        !text.ends_with("repeat the command") && !text.contains("MISCONF At the shard") &&
+        !text.ends_with("SHARD ALIGN INDEXES"))
       return world_.fail("a change of an index gets ", text);
     if (text == "OK") federation_.count("index changed");
     const size_t next = text == "OK" ? (step + 1) % changes().size() : 0;
