@@ -6,6 +6,8 @@ import socket
 import subprocess
 import unittest
 
+from integration.migration.record_search_source import ALL_OPTIONS
+from integration.migration.search_indexes_test import RECORDED, ScriptedSource, commands
 from integration.migration_fixture import Refused, Writer, free_port, replication, wait_for
 from integration.shards.shards_test import ShardsTest, address, keys_at
 
@@ -300,6 +302,67 @@ class Switching(MoveInTest):
         wait_for(lambda: b"slave" in master.ask("CLUSTER", "NODES"), "its master knows it")
         self.move_in("--switch")
         self.assertTrue(self.is_paused(replica))
+
+
+class MovingIndexesIn(ShardsTest):
+    """Each master replays what a Redis 8 has sent, so no search module is needed."""
+
+    TAGS = ("{b}", "{c}", "{a}")  # one for each of three shards
+    EMPTY_COPY = b"REDIS0009\xff" + bytes(8)
+
+    def shards_from(self, *histories):
+        """Each history is a master's copy, and the commands that it sends after that."""
+        shards = [self.candidate() for _ in histories]
+        for shard, (copy, stream) in zip(shards, histories, strict=True):
+            node, master = shard.leader(), ScriptedSource(self, RECORDED | {"copy": copy})
+            self.follow(node, master)
+            master.send(node, stream + commands("SET mark sent"), "sent")
+            self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
+            node.ask("DEL", "mark")
+        self.create(*shards)
+        return shards
+
+    def writes_of_master(self, tag, rank):
+        """Every copy has the key k:1, which only one master could own, so it is deleted."""
+        return commands("DEL k:1", f"HSET k:{tag} t A n {rank} x Häuser later new",
+                        f"HSET s:{tag} x car", f"HSET f:{tag} n {rank}")
+
+    def check_finds(self, shard, index, query, prefix, tags=TAGS):
+        total, *keys = shard.leader().ask("FT.SEARCH", index, query, "NOCONTENT")
+        self.assertEqual((total, set(keys)), (len(tags), {f"{prefix}{t}".encode() for t in tags}))
+
+    def test_any_shard_searches_all_with_the_indexes_of_the_copies(self):
+        changes = commands("_FT._DROPINDEXIFX temporary _FORCEKEEPDOCS",
+                           "_FT._DROPINDEXIFX phonetic _FORCEKEEPDOCS",
+                           "_FT._ALTERIFNX hashes SCHEMA ADD later TAG")
+        shards = self.shards_from(*((RECORDED["copy"], changes + self.writes_of_master(tag, rank))
+                                    for rank, tag in enumerate(self.TAGS, 1)))
+        for shard in shards:
+            self.check_finds(shard, "hashes", "@tag:{A} haus", "k:")
+            self.check_finds(shard, "first", "@later:{new}", "k:")  # an alias
+            self.check_finds(shard, "synonyms", "automobile", "s:")
+            self.check_finds(shard, "filtered", "*", "f:", self.TAGS[1:])
+            self.assertEqual(shard.leader().ask("FT.DICTDUMP", "words"), [b"tea"])
+
+    def test_a_copy_from_before_a_change_fits_one_from_after_it(self):
+        before, after = (RECORDED["copy"], RECORDED["drops"]), (RECORDED["base"], b"")
+        histories = before, after, before
+        shards = self.shards_from(*((copy, stream + self.writes_of_master(tag, 1))
+                                    for (copy, stream), tag in zip(histories, self.TAGS)))
+        for shard in shards:
+            self.check_finds(shard, "second", "@tag:{A} haus", "k:")
+
+    def test_an_index_from_a_command_is_aligned_with_the_same_from_a_copy(self):
+        """A cluster that copies its master again gets the index in another form than the others."""
+        created = commands(*(f"_FT._CREATEIFNX {line}" for line in ALL_OPTIONS))
+        copied = RECORDED["all options"], b""
+        histories = (self.EMPTY_COPY, created), copied, copied
+        shards = self.shards_from(*((copy, stream + commands(f"HSET a:{tag} x tea"))
+                                    for (copy, stream), tag in zip(histories, self.TAGS)))
+        self.assertEqual(shards[1].leader().ask("SHARD", "ALIGN", "INDEXES"), b"OK")
+        for shard in shards:
+            for line in ALL_OPTIONS:
+                self.check_finds(shard, line.split()[0], "*", "a:")
 
 
 if __name__ == "__main__":
