@@ -34,6 +34,7 @@ def run_searches(report: Report, server_command: str, versions: Versions) -> Non
     commands = versions.select({
         "redis-py": f"{DEBIAN_PYTHON} search_redis_py.py",
         "node-redis": "node search.mjs queries",
+        "node-redis-cursor": "node search.mjs cursor",
     })
     if versions == OLDER:
         # redisvl gets redis-py 5: the RedisCluster of 7.1 and 7.4 cannot route its FT._LIST.
