@@ -104,15 +104,22 @@ void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keys
 void run_fuzzed_hybrid(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
   std::vector<std::string_view> all = {"SEARCH"};
   all.append_range(arguments);
-  const absl::StatusOr<HybridPlan> plan = parse_hybrid(all, index.definition(), {});
+  absl::StatusOr<HybridPlan> plan = parse_hybrid(all, index.definition(), {});
   if (!plan.ok()) return;
-  QueryBudget budget(short_patience());
-  Search text(plan->text, text_selection_for(*plan), {index, keyspace, budget});
-  Search vector(plan->vector, vector_selection_for(*plan), {index, keyspace, budget});
-  Pipeline pipeline(budget, 1);
-  add_sides(*plan, text, vector, pipeline);
-  add_fusion_and_steps(*plan, pipeline);
-  while (pipeline.advance() == Pull::kItem) CHECK(text.total() <= index.size());
+  // Without steps the total is that of the fused keys. With them it may count groups.
+  for (const bool has_steps : {true, false}) {
+    if (!has_steps) plan->rows.steps.in_order.clear();
+    QueryBudget budget(short_patience());
+    Search text(plan->text, text_selection_for(*plan), {index, keyspace, budget});
+    Search vector(plan->vector, vector_selection_for(*plan), {index, keyspace, budget});
+    Pipeline pipeline(budget, 1);
+    add_sides(*plan, text, vector, pipeline);
+    add_fusion_and_steps(*plan, pipeline);
+    while (pipeline.advance() == Pull::kItem) {
+      CHECK(text.total() <= index.size());
+      CHECK(has_steps || pipeline.total() <= index.size());
+    }
+  }
 }
 
 void run_fuzzed_spell_check(Arguments arguments, const Index& index) {

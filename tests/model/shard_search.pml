@@ -1,7 +1,7 @@
 /*
  * A search across shards while slots move, keys are written and the index changes.
  *
- * Each slot has one key, whose value counts its writes. The asking leader asks any shards, as its
+ * Each slot has one key, whose value counts its writes. The asked leader asks any shards, as its
  * map may be old. Each of them answers at a moment of its own, and the answer travels later. A
  * shard is one log. Only `deposed` keeps an earlier state, as a leader does that has been replaced.
  *
@@ -111,7 +111,7 @@ end:
   od
 }
 
-/* Takes the rows of one shard into the sums of the asking leader. */
+/* Takes the rows of one shard into the sums of the asked leader. */
 inline answer_from(state) {
   named = state.owned;
   for (slot : 0 .. SLOTS - 1) {

@@ -128,7 +128,7 @@ shrink  moves all slots to the listed shards, and removes the others. Stop those
 remove  moves the slots of this shard to the others, and removes it.
 replace  gives the slots of lost shards to restored or empty clusters. List these and all shards
          that have survived. Each slot goes to the newest backup that has it. The replacements get
-         the users, functions and options of the survivors.
+         the users, functions, options and search indexes of the survivors.
 move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
 --dry-run  asks and prints the plan, but changes nothing.

@@ -80,7 +80,8 @@ void change_own_part(CommandContext& context, Handler handler) {
       context.reply.bulk(target_of_change(context, handler, named));
     return;
   }
-  if (has_change_already(context.arguments, handler, named)) part.outcome = PartOutcome::kWasDone;
+  if (has_change_already(context.arguments, handler, named))
+    part.outcome = PartOutcome::kAlreadyApplied;
   handler(context);
 }
 

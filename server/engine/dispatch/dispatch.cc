@@ -77,12 +77,10 @@ bool waits_for_background_work(Node& node, Session& session, const Invocation& i
     return !denied_prefix(session, inner.command, inner.arguments[1], named.definition, kReadsKey);
   };
   if (session.proxy.part != nullptr && session.proxy.part->job != nullptr) return false;
-  if (merges_parts(node, session) && reads_all_shards(inner.command)) {
-    return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
-           must_wait_for_parts(node, session, inner.arguments, may_read);
-  }
-  return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
-         node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
+  if (node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments)) return true;
+  if (merges_parts(node, session) && reads_all_shards(inner.command))
+    return must_wait_for_parts(node, session, inner.arguments, may_read);
+  return node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments,
                                                     may_read) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
@@ -242,9 +240,9 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                 resp::Arguments arguments,
                                                                 Refusal& refusal) {
   // First, so that a full or paused shard still redirects.
-  const bool has_slots = node_.shard_status().checks_slots;
-  if (has_slots) session.reads.searches_shards = reads_all_shards(command);
-  if (has_slots && node_.shards().is_misplaced(session, command, arguments, refusal)) {
+  const bool checks_slots = node_.shard_status().checks_slots;
+  if (checks_slots) session.reads.searches_shards = reads_all_shards(command);
+  if (checks_slots && node_.shards().is_misplaced(session, command, arguments, refusal)) {
     // Several client libraries do not retry after -TRYAGAIN.
     if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)
       return come_again(session);

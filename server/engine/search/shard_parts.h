@@ -22,10 +22,10 @@ class SlicedQuery;
 
 // What the reply to a part is, unless it is an error. The numbers are sent between shards.
 enum class PartOutcome : uint8_t {
-  kLastPage = 0,  // or the ordinary reply of a change
-  kPage = 1,      // the same command gives the next one
-  kCounts = 2,    // the command has to come again with the sums of all shards' counts
-  kWasDone = 3,   // the shard had this change already, so an error only says that
+  kLastPage = 0,        // or the ordinary reply of a change
+  kPage = 1,            // the same command gives the next one
+  kCounts = 2,          // the command has to come again with the sums of all shards' counts
+  kAlreadyApplied = 3,  // the shard had this change already, so an error only says that
 };
 
 // What the asked leader adds to the client's command.

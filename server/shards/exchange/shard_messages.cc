@@ -244,7 +244,7 @@ void append(const PartReply& reply, std::string& out) {
 
 PartReply read_part_reply(FieldReader& fields) {
   PartReply reply{fields.number(),
-                  PartOutcome{fields.number(std::to_underlying(PartOutcome::kWasDone))}};
+                  PartOutcome{fields.number(std::to_underlying(PartOutcome::kAlreadyApplied))}};
   for (size_t left = fields.number(storage::kHashSlots); left > 0 && fields.ok(); --left) {
     const size_t first = fields.number(storage::kHashSlots - 1);
     reply.slots.push_back({first, first + fields.number(storage::kHashSlots - 1 - first)});

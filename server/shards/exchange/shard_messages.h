@@ -165,7 +165,7 @@ struct ChangedUsers {
 };
 
 // --- A part of a search command (server/shards/search/). All its messages take one link, and
-// `call` is its number at the asking leader.
+// `call` is its number at the asked leader.
 
 // A client's command, with what the other shard has to know of that client.
 struct PartCommand {

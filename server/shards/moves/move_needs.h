@@ -1,5 +1,5 @@
-// What slots depend on besides their keys: the format version, the time, users, functions, and the
-// spelling of numbers in scripts. Belongs to the loop.
+// What slots depend on besides their keys: the format version, the time, users, functions, search
+// indexes, and the spelling of numbers in scripts. Belongs to the loop.
 #pragma once
 
 #include <optional>

@@ -132,18 +132,18 @@ base::Steps IndexChange::change_at(std::vector<storage::Shard> shards) {
 
 void IndexChange::note_reply(const PartCall& from, shard_link::PartReply reply) {
   const std::string_view error = error_in(reply);
-  const bool was_done = reply.outcome == PartOutcome::kWasDone;
+  const bool had_it = reply.outcome == PartOutcome::kAlreadyApplied;
   if (is_transient_error(error)) {
     retryable_error_ = error_at_shard(error, from.address);
-  } else if (!error.empty() && !was_done) {
+  } else if (!error.empty() && !had_it) {
     has_begun_ = !reply_.empty();
     fail(has_begun_ ? error_at_shard(error, from.address) : error);
   } else {
     confirmed_.insert(from.shard);
     const bool is_better =
-        reply_.empty() || (!was_done && (!reply_is_of_change_ || counts_more(reply.bytes, reply_)));
+        reply_.empty() || (!had_it && (!reply_is_of_change_ || counts_more(reply.bytes, reply_)));
     if (is_better && !has_failed_) reply_ = std::move(reply.bytes);
-    reply_is_of_change_ |= !was_done;
+    reply_is_of_change_ |= !had_it;
   }
 }
 

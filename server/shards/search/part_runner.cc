@@ -189,7 +189,7 @@ void PartRunner::end(Part& part) {
   all_.erase(part.key());
 }
 
-// It gives up early, as the asking leader tries again until its own time is up.
+// It gives up early, as the asked leader tries again until its own time is up.
 bool PartRunner::is_held_too_long(const Part& part) const {
   const TaskContext& task = parts_.context.task;
   return part.request == PartRequest::Kind::kRun && part.session.reads.patterns == nullptr &&

@@ -288,8 +288,8 @@ void Connection::end_wait_for_key() {
   session_->make_ready();
 }
 
-// A search across shards keeps all of them busy. A client that has closed only its half of the
-// connection gets the time between two calls for each command.
+// A search keeps all shards busy, so it ends when its client hangs up. But a client that has only
+// stopped sending looks the same. So the same command must still be waiting at the next call.
 void Connection::close_if_searcher_left() {
   const bool waits = session_->reads.searches_shards &&
                      (command_waits_ || session_->waits() || session_->forwarding.commands != 0);

@@ -31,11 +31,9 @@ bool scores_need_counts(const QueryRequest& request, const Selection& selection)
 }
 
 bool has_summaries(const Request& request) {
-  return request.highlighting
-      .transform([](const highlight::Options& options) {
-        return options.summaries.of_all.has_value() || !options.summaries.named.empty();
-      })
-      .value_or(false);
+  if (!request.highlighting.has_value()) return false;
+  const auto& summaries = request.highlighting->summaries;
+  return summaries.of_all.has_value() || !summaries.named.empty();
 }
 
 uint64_t most_matches_of(const QueryRequest& request) {
@@ -153,7 +151,8 @@ Selection part_selection_for(const AggregatePlan& plan) {
 
 void add_part(const AggregatePlan& plan, Search& search, Pipeline& pipeline) {
   const DividedSteps steps(plan);
-  const auto& [loads, row_size] = std::tie(plan.steps.loads, plan.steps.row_size);
+  const auto& loads = plan.steps.loads;
+  const size_t row_size = plan.steps.row_size;
   pipeline.add(steps.group != nullptr
                    ? make_loader(loads, row_size, search, pipeline.run())
                    : make_ranked_loader(loads, row_size, search, pipeline.run()));

@@ -3,6 +3,7 @@
 KVORUM_SEARCH_ROUNDS seeds are used, from KVORUM_TEST_SEED on.
 """
 
+import collections
 import contextlib
 import math
 import os
@@ -170,14 +171,16 @@ class SameAnswers(ShardsTest):
     def compare(self, seed, rng, data, commands):
         for each in (self.shards, self.single):
             each.fill(data)
-        errors = 0
+        errors = collections.Counter()
         for command in commands:
             way = rng.randrange(100), rng.choice((2, 3))
             expected, found = (each.answer(command, *way) for each in (self.single, self.shards))
-            errors += isinstance(expected, str)
+            errors[command[0]] += isinstance(expected, str)
             if not is_close(expected, found):
                 self.fail(f"seed {seed}: {shown(command)}\none:   {expected}\nthree: {found}")
-        self.assertLess(errors, len(commands) / 2, "too little was compared")
+        self.assertLess(errors.total(), len(commands) / 2, "too little was compared")
+        for name, sent in collections.Counter(command[0] for command in commands).items():
+            self.assertLess(errors[name], sent, f"seed {seed}: each {name} was an error")
 
     def test_searches_aggregates_and_hybrids(self):
         draws = (draw_matching, draw_listing, draw_scored_search, draw_scored_search, draw_nearest)
@@ -334,6 +337,8 @@ class Reshaping(ShardsTest):
         drain = ["SHARD", "DRAIN", *(address(shard.nodes[0]) for shard in added)]
         wait_for(lambda: first.leader().ask(*drain), "the moves have ended")
         wait_for(lambda: sizes() == [self.KEYS, 0, 0], "it has shrunk")
+        so_far = len(answers)
+        wait_for(lambda: len(answers) > so_far, "it still searches")
         ended.set()
         searcher.join()
         self.assertEqual(answers[0][0][0], str(self.KEYS))

@@ -164,7 +164,7 @@ TEST(ShardSearchTest, AHalfDoneChangeBlocksSearchesAndMovesUntilItIsRepeated) {
     EXPECT_THAT(story.client(kA).ask(kBothKeys, 60'000),
                 StartsWith("-ERR The shard of node-21:7000 differs in the index 'i'"));
     EXPECT_THAT(story.move(), HasSubstr("the receiver has other search indexes"));
-    EXPECT_THAT(story.ask(kA, "SHARD LIST"), HasSubstr("indexes"));
+    EXPECT_THAT(story.ask(kA, "SHARD LIST"), testing::ContainsRegex("differs.{1,3}indexes"));
     EXPECT_EQ(story.ask(kB, command), "OK");
     EXPECT_EQ(story.ask(kA, kBothKeys), kBoth);
     EXPECT_EQ(story.move(), MoveScenario::kSuccess);
