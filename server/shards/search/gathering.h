@@ -18,7 +18,8 @@ class Gathering final : public GatheredParts, public Inquiry {
   Gathering(LeaderParts parts, PartCalls& calls, shard_link::PartCommand command);
 
   void advance() override;
-  void abandon() override;
+  // This node is no longer the leader. The constructor's arguments are not used any more.
+  void abandon();
 
   bool is_complete() const override { return is_complete_; }
   absl::Status status() const override;

@@ -123,20 +123,21 @@ base::Steps IndexChange::check_at(std::vector<storage::Shard> shards) {
 
 base::Steps IndexChange::change_at(std::vector<storage::Shard> shards) {
   const Calls calls = ask(shards, /*only_checks=*/false);
-  has_begun_ = true;
+  // An earlier try may have made the change, even if it got no reply.
+  const bool is_only_try = !std::exchange(has_begun_, true) && calls.size() == 1;
   co_await await_replies(calls);
   for (const auto& each : calls) {
-    if (each->has_reply()) note_reply(*each, each->take_reply());
+    if (each->has_reply()) note_reply(*each, each->take_reply(), is_only_try);
   }
 }
 
-void IndexChange::note_reply(const PartCall& from, shard_link::PartReply reply) {
+void IndexChange::note_reply(const PartCall& from, shard_link::PartReply reply, bool is_only_try) {
   const std::string_view error = error_in(reply);
   const bool had_it = reply.outcome == PartOutcome::kAlreadyApplied;
   if (is_transient_error(error)) {
     retryable_error_ = error_at_shard(error, from.address);
   } else if (!error.empty() && !had_it) {
-    has_begun_ = !reply_.empty();
+    has_begun_ = !is_only_try;
     fail(has_begun_ ? error_at_shard(error, from.address) : error);
   } else {
     confirmed_.insert(from.shard);

@@ -28,7 +28,8 @@ class IndexChange final : public Inquiry {
       : Inquiry(parts, calls, std::move(command)), done_(std::move(done)) {}
 
   void advance() override;
-  void abandon() override;
+  // This node is no longer the leader. The constructor's arguments are not used any more.
+  void abandon();
   [[nodiscard]] bool has_ended() const { return done_ == nullptr; }
 
  private:
@@ -39,7 +40,7 @@ class IndexChange final : public Inquiry {
   base::Steps check_at(std::vector<storage::Shard> shards);
   [[nodiscard]] Calls ask(const std::vector<storage::Shard>& shards, bool only_checks);
   base::Steps change_at(std::vector<storage::Shard> shards);
-  void note_reply(const PartCall& from, shard_link::PartReply reply);
+  void note_reply(const PartCall& from, shard_link::PartReply reply, bool is_only_try);
   // Those that have yet to confirm the change.
   [[nodiscard]] std::vector<storage::Shard> shards_left();
   void fail(std::string_view error);

@@ -23,8 +23,6 @@ class Inquiry {
 
   // Goes on as far as it can.
   virtual void advance() = 0;
-  // This node is no longer the leader. The constructor's arguments must not be used any more.
-  virtual void abandon() = 0;
 
  protected:
   Inquiry(LeaderParts parts, PartCalls& calls, shard_link::PartCommand command)

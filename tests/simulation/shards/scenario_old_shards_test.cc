@@ -42,6 +42,22 @@ TEST(OldShardTest, AnOldProgramIsRefusedUntilItIsUpgraded) {
   EXPECT_EQ(story.move(), MoveScenario::kSuccess);
 }
 
+TEST(OldShardTest, AReleaseThatCannotSearchIsNamed) {
+  MoveScenario story({1, 1});
+  EXPECT_EQ(story.ask(kA, "FT.CREATE i SCHEMA n NUMERIC"), "OK");
+  server::shard_link::Figures figures =
+      shards_of(*story.node(kA).node()).leader()->links().all().front().figures;
+  figures.settings.back().clear();  // the digest of the indexes
+  story.isolate(kB);
+  story.run_ms(5000);
+  RegionClient client = story.at_leader(kA);
+  client.send(words_of("FT.SEARCH i *"));
+  for (int i = 0; i < 50; ++i) play_old_b(story, server::shard_link::encode(figures));
+  EXPECT_EQ(client.answer(),
+            "-CLUSTERDOWN The shard of node-21:7000 does not answer: its release cannot search "
+            "across shards");
+}
+
 TEST(OldShardTest, AMoveFromAnOldFormatIsRefusedButMayBeTriedAgain) {
   namespace wire = server::shard_link;
   MoveScenario story({1, 1});

@@ -36,13 +36,16 @@ class SearchScenario : public MoveScenario {
   bool holds_search(size_t index) {
     return site(index).leader()->node()->index_upkeep().long_searches().holds_memory();
   }
-  // The link ends when a has logged the change, and before b hears of it.
-  void change_only_a(std::string_view command) {
-    RegionClient client = at_leader(kA);
-    const server::RecordLog& log = node(kA).node()->log();
+  void send_until_logged(RegionClient& client, size_t index, std::string_view command) {
+    const server::RecordLog& log = node(index).node()->log();
     const storage::Position before = log.last();
     client.send(words_of(command));
     EXPECT_TRUE(federation().run_until([&] { return log.last() != before; }, 1'000'000, 0));
+  }
+  // The link ends when a has logged the change, and before b hears of it.
+  void change_only_a(std::string_view command) {
+    RegionClient client = at_leader(kA);
+    send_until_logged(client, kA, command);
     isolate(kB);
     EXPECT_THAT(client.answer(60'000), AllOf(StartsWith("-TIMEOUT "), HasSubstr("node-21:7000"),
                                              HasSubstr("repeat the command")));
@@ -187,6 +190,59 @@ TEST(ShardSearchTest, ARepeatedChangeSucceedsOnceAndThenGetsItsUsualError) {
   story.change_only_a("FT.DICTADD words tea pot");
   EXPECT_EQ(story.ask(kA, "FT.DICTADD words tea pot cup"), "3");
   EXPECT_EQ(story.ask(kB, "FT.DICTDUMP words"), story.ask(kA, "FT.DICTDUMP words"));
+}
+
+TEST(ShardSearchTest, ARefusalAfterAnUnknownOutcomeTellsToRepeatTheChange) {
+  SearchScenario story;
+  RegionClient client = story.at_leader(kA), other = story.at_leader(kA);
+  const int64_t until_us = story.federation().world().now_us() + 2'500'000;
+  for (const auto& node : story.site(kA).nodes()) {
+    if (!node->leads()) node->stick_disk(until_us);
+  }
+  client.send(words_of("FT.ALIASADD alias i"));
+  story.run_ms(100);
+  other.send(words_of("CONFIG SET maxmemory 1"));
+  EXPECT_THAT(client.answer(60'000), AllOf(StartsWith("-OOM "), HasSubstr("repeat the command")));
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kA, "FT.ALIASLIST i"), "[alias]");
+}
+
+// The lock is at one of the two shards, so once the first change loses it with the link.
+TEST(ShardSearchTest, AChangeThatLosesItsLockIsMadeAgainEverywhere) {
+  for (const auto& [first, second] : {std::pair(kA, kB), std::pair(kB, kA)}) {
+    SearchScenario story({1, 1});
+    EXPECT_EQ(story.ask(kA, "FT.CREATE j PREFIX 1 none SCHEMA n NUMERIC"), "OK");
+    RegionClient one = story.at_leader(first), other = story.at_leader(second);
+    story.send_until_logged(one, first, "FT.ALIASUPDATE alias i");
+    story.federation().world().network.break_between(story.node(kA).id(), story.node(kB).id());
+    other.send(words_of("FT.ALIASUPDATE alias j"));
+    EXPECT_EQ(one.answer(), "OK");
+    EXPECT_EQ(other.answer(), "OK");
+    EXPECT_EQ(story.ask(kA, "FT.ALIASLIST i"), story.ask(kB, "FT.ALIASLIST i"));
+  }
+}
+
+TEST(ShardSearchTest, ChangesGoOnAfterEitherShardIsRemoved) {
+  for (const auto& [leaving, staying] : {std::pair(kA, kB), std::pair(kB, kA)}) {
+    SearchScenario story({1, 1});
+    const std::string address = address_of(story.node(leaving).id());
+    EXPECT_THAT(story.ask(staying, "SHARD DRAIN " + address), testing::Not(StartsWith("-")));
+    story.run_ms(10'000);
+    EXPECT_EQ(story.ask(staying, "SHARD REMOVE " + address), "OK");
+    EXPECT_EQ(story.ask(staying, "FT.ALIASADD alias i"), "OK");
+    story.isolate(leaving);
+    story.run_ms(10'000);
+    EXPECT_EQ(story.ask(staying, "FT.ALIASDEL alias"), "OK");
+    EXPECT_EQ(story.ask(staying, kBothKeys), kBoth);
+  }
+}
+
+TEST(ShardSearchTest, AnIndexCannotTakeTheNameOfAnAlias) {
+  SearchScenario story({1, 1});
+  EXPECT_EQ(story.ask(kA, "FT.ALIASADD alias i"), "OK");
+  EXPECT_THAT(story.ask(kB, "FT.CREATE alias SCHEMA n NUMERIC t TEXT g TAG"),
+              AllOf(StartsWith("-"), testing::Not(HasSubstr("shard"))));
+  for (const size_t index : {kA, kB}) EXPECT_EQ(story.ask(index, "FT._LIST"), "[i]");
 }
 
 TEST(ShardSearchTest, AHalfMovedAliasDropsNoOtherIndex) {
