@@ -141,7 +141,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
   apply_options();
 }
 
-// The shards end sessions of their own, which needs all other parts.
+// The shards go first: they have sessions for the parts of searches, and ending those needs the
+// other members.
 Node::~Node() { shards_.reset(); }
 
 std::unique_ptr<DiskWriter> Node::make_disk_writer() {

@@ -92,7 +92,7 @@ struct Definition {
                                                            std::string_view bytes);
 // For SKIPINITIALSCAN: the same bytes with Definition::least_stamp.
 [[nodiscard]] std::string with_least_stamp(std::string_view bytes, storage::Hlc stamp);
-// With it an index skips no key any more. 0 means that a definition has no stamp yet.
+// The least stamp of an index that skips no key. It is not 0, which stands for no stamp yet.
 inline constexpr storage::Hlc kFirstStamp{1};
 struct StampAndRest {
   storage::Hlc least_stamp{0};

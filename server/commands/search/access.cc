@@ -6,9 +6,9 @@
 
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/gathering.h"
 #include "server/engine/dispatch/index_rights.h"
 #include "server/engine/dispatch/rights.h"
+#include "server/engine/dispatch/waiting_for_parts.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_readiness.h"
 #include "server/engine/search/index_upkeep.h"

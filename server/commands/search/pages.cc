@@ -7,13 +7,10 @@
 #include "storage/regions/fields.h"
 
 namespace kvorum::server {
-namespace {
 
 absl::Status malformed_page() {
   return absl::DataLossError("ERR a shard has sent rows that this one cannot read");
 }
-
-}  // namespace
 
 void PageWriter::add(const search::aggregate::Row& row) {
   storage::append_varint(row.size(), rows_);

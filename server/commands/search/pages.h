@@ -17,6 +17,8 @@
 
 namespace kvorum::server {
 
+[[nodiscard]] absl::Status malformed_page();
+
 struct PageHead {
   uint64_t total = 0;
   double best_score = 0;

@@ -57,7 +57,7 @@ class QueryJob : public SlicedQuery {
   // What a part tells besides its rows.
   [[nodiscard]] virtual uint64_t total() const { return pipeline_.total(); }
   // Writes the whole reply. REQUIRES: it is complete.
-  virtual void reply(CommandContext& context) = 0;
+  virtual void reply(CommandContext& context) { reply_rows(context, total()); }
   // The same for FT.PROFILE, up to where the profile follows.
   virtual void reply_before_profile(CommandContext& context);
   // The same if the role is kPart.

@@ -5,7 +5,7 @@
 namespace kvorum::server {
 namespace {
 
-// The limits of a query bound its work, as for the start of a search.
+// Counting has no timeout: it only looks up the query's words, and their number is limited.
 class CountingJob final : public QueryJob {
  public:
   CountingJob(CommandContext& context, search::Index& index, CountForQuery count)
@@ -13,11 +13,10 @@ class CountingJob final : public QueryJob {
 
  private:
   bool make_rows() override { return true; }
-  void reply(CommandContext& context) override { context.reply.bulk(encoded_); }
   void reply_part(CommandContext& context) override {
     context.session.proxy.part->outcome = PartOutcome::kCounts;
     context.session.proxy.part->patterns = context.session.reads.patterns;
-    reply(context);
+    context.reply.bulk(encoded_);
   }
 
   const std::string encoded_;

@@ -57,7 +57,6 @@ class SearchJob final : public QueryJob {
     return pull == search::Pull::kEnd;
   }
   uint64_t total() const override { return search_.total(); }
-  void reply(CommandContext& context) override { reply_rows(context, total()); }
 
   void write_match(const search::Match& match);
   void send_match(const search::Match& match);
@@ -139,12 +138,15 @@ class MergedSearchJob final : public QueryJob {
   void write_row() override {
     const search::aggregate::Row& row = pipeline_.row();
     resp::ReplyWriter reply = row_writer();
-    write_encoded(text_of(row[kBeforeScore]));
+    write_text_in(row[kBeforeScore]);
     write_score(reply, request_, number_in(row[kRankOfRow.score]).value_or(0));
-    write_encoded(text_of(row[kAfterScore]));
+    write_text_in(row[kAfterScore]);
     row_written(values_in_row(request_));
   }
-  void reply(CommandContext& context) override { reply_rows(context, total()); }
+  void write_text_in(const search::Value& value) {
+    if (value.kind() == search::Value::Kind::kText) return write_encoded(value.text());
+    budget_.fail(malformed_page());
+  }
 
   const search::Request request_;
 };

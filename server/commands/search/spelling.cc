@@ -49,7 +49,6 @@ class SpellingPartJob final : public QueryJob {
     return true;
   }
   uint64_t total() const override { return documents_; }
-  void reply(CommandContext& context) override { reply_part(context); }
 
   const uint64_t documents_;
   std::vector<UnknownWord> words_;

@@ -13,7 +13,6 @@
 #include "server/engine/dispatch/command_record.h"
 #include "server/engine/dispatch/current_users.h"
 #include "server/engine/dispatch/gate_choice.h"
-#include "server/engine/dispatch/gathering.h"
 #include "server/engine/dispatch/growing_reply.h"
 #include "server/engine/dispatch/holds.h"
 #include "server/engine/dispatch/index_rights.h"
@@ -30,6 +29,7 @@
 #include "server/engine/dispatch/sentinel_hello.h"
 #include "server/engine/dispatch/transaction_undo.h"
 #include "server/engine/dispatch/uncommitted_settings.h"
+#include "server/engine/dispatch/waiting_for_parts.h"
 #include "server/engine/dispatch/watch_turns.h"
 #include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/interfaces/script_interface.h"
@@ -78,7 +78,7 @@ bool waits_for_background_work(Node& node, Session& session, const Invocation& i
   };
   if (session.proxy.part != nullptr && session.proxy.part->job != nullptr) return false;
   if (node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments)) return true;
-  if (merges_parts(node, session) && reads_all_shards(inner.command))
+  if (merges_parts(node, session) && reads_index(inner.command))
     return must_wait_for_parts(node, session, inner.arguments, may_read);
   return node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
          node.index_upkeep().must_wait_for_patterns(session, inner.command, inner.arguments,
@@ -241,7 +241,9 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                 Refusal& refusal) {
   // First, so that a full or paused shard still redirects.
   const bool checks_slots = node_.shard_status().checks_slots;
-  if (checks_slots) session.reads.searches_shards = reads_all_shards(command);
+  if (checks_slots)
+    session.reads.searches_shards =
+        reads_index(command) || (command.flags & command_flag::kOfCursor);
   if (checks_slots && node_.shards().is_misplaced(session, command, arguments, refusal)) {
     // Several client libraries do not retry after -TRYAGAIN.
     if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)

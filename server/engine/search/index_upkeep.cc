@@ -143,9 +143,8 @@ search::QueryDefaults IndexUpkeep::defaults_for(const Session& session,
 template <class Arguments>
 const NamedIndex* IndexUpkeep::unready_index_of(const Session& session, const Command& command,
                                                 const Arguments& arguments) {
-  if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
   // FT.DROPINDEX can find the keys without the index.
-  if (command.flags & command_flag::kWrite) return nullptr;
+  if (!reads_index(command)) return nullptr;
   const NamedIndex* const named = find(arguments[1]);
   if (named == nullptr || named->stage == NamedIndex::Stage::kReady) return nullptr;
   const std::vector<std::string_view> views(arguments.begin(), arguments.end());
@@ -170,7 +169,7 @@ bool IndexUpkeep::needs_unready_index(const Session& session, const Command& com
 template <class Arguments>
 bool IndexUpkeep::is_for_leader(const Command& command, const Arguments& arguments) {
   if (command.flags & command_flag::kCountsIndex) return true;
-  if (task_.features.shards.checks_slots && reads_all_shards(command)) return true;
+  if (task_.features.shards.checks_slots && reads_index(command)) return true;
   if (command.flags & command_flag::kOfCursor) {
     return !long_searches_.cursors().contains(
         base::parse_integer<uint64_t>(arguments[3]).value_or(0));

@@ -85,8 +85,8 @@ inline constexpr int kShardBitsOfCursor = 20;
   return number >> kShardBitsOfCursor << kShardBitsOfCursor | mark;
 }
 
-// For a command that merges the parts of all shards, if there are several.
-[[nodiscard]] constexpr bool reads_all_shards(const Command& command) {
+// Such a command merges the parts of all shards, if there are several.
+[[nodiscard]] constexpr bool reads_index(const Command& command) {
   return (command.flags & command_flag::kUsesIndex) && !(command.flags & command_flag::kWrite);
 }
 

@@ -52,7 +52,7 @@ struct ReadState {
   std::optional<ReadWait> wait;
   std::shared_ptr<PatternJob> patterns;  // of the search that is about to run
   std::shared_ptr<GatheredParts> parts;  // the same, among several shards
-  bool searches_shards = false;          // the newest command does, here or through the leader
+  bool searches_shards = false;          // the newest command keeps other shards busy
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
   // At a leader: a majority has answered since the commands up to this one arrived.

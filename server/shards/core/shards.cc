@@ -40,7 +40,7 @@ bool asks_all_shards_in_transaction(const Session& session, const Command& comma
 bool meets_arrival(const storage::ShardMap& map, const ShardStatus& status, const Session& session,
                    const Command& command, std::optional<size_t> slot) {
   if (!map.arrival.has_value()) return false;
-  if (session.proxy.part != nullptr) return status.awaits_slots || !reads_all_shards(command);
+  if (session.proxy.part != nullptr) return status.awaits_slots || !reads_index(command);
   if (is_flush(command) || (slot.has_value() && map.arrival->slots[*slot])) return true;
   return (command.flags & command_flag::kExec) &&
          std::ranges::any_of(session.multi.queued,

@@ -148,7 +148,7 @@ void PartRunner::run(Part& part) {
   for (const storage::OwnedRange& range : map.ranges) {
     if (range.owner.shard == map.self) part.reply.slots.push_back(range.slots);
   }
-  if (reads_all_shards(*parts_.context.commands.find(words[0])))
+  if (reads_index(*parts_.context.commands.find(words[0])))
     part.reply.digest = node.index_upkeep().digests().of_index(node.keyspace(), words[1]);
 }
 

@@ -96,10 +96,8 @@ Value Loader::value_of(const Load& load, const Match& match) {
       return of_text(match.value.entry.key());
     case Load::Source::kScore:
       return Value::of_number(match.score);
-    case Load::Source::kDistance: {
-      const double distance = match.distances[load.distance];
-      return std::isnan(distance) ? Value() : Value::of_number(distance);
-    }
+    case Load::Source::kDistance:
+      return Value::of_number_or_missing(match.distances[load.distance]);
     case Load::Source::kHashField:
       return of_hash_field(load, match.value);
     case Load::Source::kWholeHash:

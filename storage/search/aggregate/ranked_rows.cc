@@ -1,19 +1,15 @@
 #include "storage/search/aggregate/ranked_rows.h"
 
-#include <cmath>
 #include <utility>
 
 namespace kvorum::search::aggregate {
 namespace {
 
-Value number_or_missing(double number) {
-  return std::isnan(number) ? Value() : Value::of_number(number);
-}
-
 Value sort_value_of(const Result& result, const Order& order) {
   using enum Order::By;
-  if (order.by == kNumber) return number_or_missing(result.sort_number);
-  if (order.by == kDistance) return number_or_missing(result.more->distances[order.distance]);
+  if (order.by == kNumber) return Value::of_number_or_missing(result.sort_number);
+  if (order.by == kDistance)
+    return Value::of_number_or_missing(result.more->distances[order.distance]);
   const bool has_text = order.by == kText && result.more->sort_text.has_value();
   return has_text ? Value::of_text(*result.more->sort_text) : Value();
 }
@@ -47,7 +43,8 @@ void append_rank(const Search& search, Row& row) {
   const bool has_distance = result.more != nullptr && !result.more->distances.empty();
   row.push_back(Value::of_stored_integer(static_cast<int64_t>(result.stamp.value())));
   row.push_back(search.has_scores() ? Value::of_number(result.score) : Value());
-  row.push_back(has_distance ? number_or_missing(result.more->distances.front()) : Value());
+  row.push_back(has_distance ? Value::of_number_or_missing(result.more->distances.front())
+                             : Value());
   row.push_back(sort_value_of(result, search.order()));
 }
 

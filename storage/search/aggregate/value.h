@@ -2,6 +2,7 @@
 // thread.
 #pragma once
 
+#include <cmath>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +31,9 @@ class Value {
   Value() = default;
   static Value null() { return Value(nullptr); }
   static Value of_number(double number) { return Value(number); }
+  static Value of_number_or_missing(double number) {
+    return std::isnan(number) ? Value() : Value(number);
+  }
   // These two are for the numbers of a key, which keep all their digits in a reply.
   static Value of_stored_number(double number) { return Value(Stored{number}); }
   static Value of_stored_integer(int64_t number) { return Value(number); }

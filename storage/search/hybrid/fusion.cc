@@ -169,7 +169,7 @@ void Fuser::fill_in_scores(const FusedCandidate& candidate, aggregate::Row& row)
     const double score = load.source == Load::Source::kScore
                              ? candidate.combined
                              : scores[std::to_underlying(plan_.yields[load.distance])];
-    row[load.slot] = std::isnan(score) ? Value() : Value::of_number(score);
+    row[load.slot] = Value::of_number_or_missing(score);
   }
 }
 

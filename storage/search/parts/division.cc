@@ -83,7 +83,8 @@ DividedSteps::DividedSteps(const AggregatePlan& plan) : rest(plan.steps.in_order
   const std::span<const Step> before(rest.begin(), next);
   const auto* const groups = next == rest.end() ? nullptr : std::get_if<GroupStep>(&*next);
   const auto* const pages = next == rest.end() ? nullptr : std::get_if<PageStep>(&*next);
-  // Otherwise the total leaves out only the rows that FILTER has dropped before the reply's last.
+  // Without a step that sees all rows, the total depends on how many rows FILTER has dropped when
+  // the reply is full. Only the merging knows that.
   const bool sets_total = groups != nullptr || (pages != nullptr && pages->sees_all_rows());
   if (!sets_total && std::ranges::any_of(before, filters)) return;
   of_rows = before;

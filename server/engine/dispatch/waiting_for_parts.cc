@@ -1,4 +1,4 @@
-#include "server/engine/dispatch/gathering.h"
+#include "server/engine/dispatch/waiting_for_parts.h"
 
 #include <memory>
 

@@ -16,7 +16,7 @@ namespace kvorum::server {
 }
 
 // If it is false, ReadState::parts is complete, or is null because the handler will refuse the
-// command. REQUIRES: merges_parts(), and reads_all_shards().
+// command. REQUIRES: merges_parts(), and reads_index().
 [[nodiscard]] bool must_wait_for_parts(Node& node, Session& session, resp::Arguments arguments,
                                        IndexUpkeep::MayRead may_read);
 
