@@ -1,6 +1,8 @@
 // The command `move-in`: one cluster follows each master of a Redis Cluster, and takes its slots.
 #include <algorithm>
 #include <functional>
+#include <ranges>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -163,6 +165,12 @@ absl::Status stop_following_at_leader(Procedure& run, NodeClient& node) {
   });
 }
 
+// Empty if the user may not list them.
+std::set<std::string> read_index_names(NodeClient& node) {
+  const resp::Reply names = node.ask({"FT._LIST"}).value_or(resp::Reply());
+  return {std::from_range, std::views::transform(names.elements, &resp::Reply::text)};
+}
+
 // Once a cluster is a shard, clients may write to it. The source must not take writes as well.
 // `create_unanswered`: a SHARD CREATE may still be running.
 std::string end_pause(const Options& options, const std::vector<std::string>& nodes,
@@ -194,7 +202,8 @@ class MoveIn {
     if (std::ranges::all_of(shards_, &WantedShard::is_shard)) {
       if (!options_.switches) return absl::AbortedError("the listed clusters are shards already");
       if (!run_.begin({step_text(create_command(), shards_.front().node.address())})) return status;
-      return run_.send_and_say(shards_.front().node, create_command());
+      status = run_.send_and_say(shards_.front().node, create_command());
+      return status.ok() ? align_indexes() : status;
     }
     status = ask();
     if (!status.ok() || !run_.begin(plan())) return as_final(status);
@@ -324,6 +333,25 @@ class MoveIn {
         "the source's masters or their slots have changed: repeat the command");
   }
 
+  absl::Status check_same_index_names() {
+    const std::set<std::string> names = read_index_names(shards_.front().node);
+    return for_each([&](size_t i) {
+      if (read_index_names(shards_[i].node) == names) return absl::OkStatus();
+      return absl::AbortedError(
+          base::concat(shards_.front().node.address(), " and ", shards_[i].node.address(),
+                       " have different search indexes, but all shards need the same"));
+    });
+  }
+
+  // Shards compare the words of a definition. An index that came in a master's copy has other words
+  // than the same index from its later commands.
+  absl::Status align_indexes() {
+    if (shards_.size() == 1 || read_index_names(shards_.front().node).empty()) return {};
+    const absl::Status status = check_same_index_names();
+    return status.ok() ? run_.send_and_say(shards_.front().node, {"SHARD", "ALIGN", "INDEXES"})
+                       : status;
+  }
+
   absl::Status switch_over(bool& create_unanswered) {
     // The first pause ends by itself soon, in case this process is killed.
     constexpr std::chrono::minutes kFirstPause{1};
@@ -343,6 +371,7 @@ class MoveIn {
     if (status.ok()) status = pause_writers(run_, masters_, nodes_to_pause_, kLastPause);
     if (status.ok()) status = catch_up_all();  // the first pause may have ended meanwhile
     if (status.ok()) status = check_masters_unchanged();
+    if (status.ok()) status = check_same_index_names();
     if (!status.ok()) return as_final(status);
     run_.forget("follow");
     run_.on_failure("stop following", [] {
@@ -355,7 +384,7 @@ class MoveIn {
     status = run_.send_and_say(shards_.front().node, create_command());
     if (absl::IsFailedPrecondition(status) || absl::IsCancelled(status))
       create_unanswered = was_unanswered;
-    return status;
+    return status.ok() ? align_indexes() : status;
   }
 
   Procedure& run_;

@@ -89,6 +89,26 @@ class MovingIn(MoveInTest):
             self.check_same(keys_at(shard.leader()), keys_at(master))
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
 
+    def test_the_switch_needs_the_same_indexes_and_aligns_their_words(self):
+        """The source has no search module, so the clusters get their indexes when they have stopped
+        following."""
+        masters = self.live_cluster()
+        for master, key in zip(masters, ("bar", "c", "foo"), strict=True):
+            master.ask("HSET", key, "n", 1)
+        shards = [self.candidate() for _ in masters]
+        source = ("--source", address(masters[0]))
+        self.ctl("move-in", shards, *source)
+        for shard in shards:
+            shard.ask("REPLICAOF", "NO", "ONE")
+        for shard in shards[:2]:
+            shard.ask("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")
+        self.assertIn("different search indexes",
+                      self.ctl("move-in", shards, *source, "--switch", code=1))
+        shards[2].ask("FT.CREATE", "i", "ON", "HASH", "SCORE", 1, "SCHEMA", "n", "NUMERIC")
+        self.ctl("move-in", shards, *source, "--switch")
+        for shard in shards:
+            self.assertEqual(shard.ask("FT.SEARCH", "i", "@n:[1 1]", "LIMIT", 0, 0), [3])
+
     def test_an_interrupted_switch_is_finished_only_if_no_write_is_missing(self):
         masters = self.live_cluster()
         self.fill(masters, "key")
