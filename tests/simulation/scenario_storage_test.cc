@@ -85,6 +85,30 @@ TEST(ScenarioStorageTest, AFollowerWhoseDiskWasFullInstallsASnapshotOfWhatItHasA
   story.expect_recovery();
 }
 
+// With some of these sizes the disk has room for the vote, but not for the term's first record.
+TEST(ScenarioStorageTest, TheOnlyMemberIsReadyWithoutAWriteOnceItsDiskHasRoom) {
+  int first_records_lost = 0;
+  for (uint64_t room_bytes = 0; room_bytes <= 32 << 10; room_bytes += 2 << 10) {
+    Scenario story(1, [](Parameters& parameters) {
+      parameters.sector_bytes = parameters.segment_bytes = 4096;
+    });
+    story.elect();
+    EXPECT_EQ(story.client(1).ask({"SET", "key", "value"}), "OK");
+    story.crash(1);
+    SimulatedNode& node = story.node(1);
+    node.fill_disk(room_bytes);
+    story.start(1);
+    story.run_ms(2000);
+    if (node.leads() && log_of(story, 1).last().term < cluster_of(*node.node()).term())
+      ++first_records_lost;
+    node.free_disk();
+    story.wait_for_leader();
+    EXPECT_EQ(story.client(1).ask({"GET", "key"}), "value");
+    story.expect_recovery();
+  }
+  EXPECT_GT(first_records_lost, 0);
+}
+
 TEST(ScenarioStorageTest, StampsGrowThoughEveryClockGoesBack) {
   Scenario story(3);
   story.elect();

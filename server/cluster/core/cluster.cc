@@ -326,6 +326,7 @@ void Cluster::update_may_campaign() {
 }
 
 void Cluster::tick_as_leader() {
+  driver_.replace_lost_first_record();
   left_behind_.tick();
   member_watch_.log_wrong_clocks();
   member_watch_.disconnect_silent_followers();

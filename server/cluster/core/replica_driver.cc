@@ -188,6 +188,13 @@ void ReplicaDriver::log_tail_lost(Position kept) {
   replica_->lost_tail(kept);
 }
 
+void ReplicaDriver::replace_lost_first_record() {
+  if (!log_.leading() || log_.last().term == led_term_) return;
+  if (log_.disk().full() || log_.disk().closing() || log_.record_open()) return;
+  log_.add(storage::RecordKind::kNoop, {}, cluster_.time_to_write_ms());
+  propose_sealed();
+}
+
 // --- Outputs.
 
 void ReplicaDriver::do_ready() {
