@@ -173,6 +173,18 @@ uint32_t Index::count_shown(const PostingList& postings, uint32_t enough) const 
   return shown;
 }
 
+uint32_t Index::count_shown_in(Language language, const PostingList& postings) const {
+  const DocumentSet& hidden = documents_.hidden();
+  uint32_t shown = 0;
+  base::LongLoop loop;
+  for (PostingList::Cursor cursor(postings, 0); !cursor.at_end();
+       cursor.skip(cursor.run().size()), loop.step(16)) {
+    for (const Posting& each : cursor.run())
+      shown += language_of(each.document) == language && !hidden.has(each.document) ? 1 : 0;
+  }
+  return shown;
+}
+
 uint64_t Index::row_count() const {
   uint64_t rows = words_.posting_count();
   for (const Column& column : columns_) {

@@ -60,6 +60,9 @@ class Index {
   // It may stop counting at `enough`.
   [[nodiscard]] uint32_t count_shown(const PostingList& postings,
                                      uint32_t enough = UINT32_MAX) const;
+  // With LANGUAGE_FIELD. A word keeps a stem when the last key of that language loses the word, and
+  // another shard may not know of that stem. So a form must count only in keys of its language.
+  [[nodiscard]] uint32_t count_shown_in(Language language, const PostingList& postings) const;
 
   [[nodiscard]] IndexReader::List& readers() { return readers_; }
   // Call it before the keyspace changes or loses an entry with one of the prefixes.

@@ -9,6 +9,7 @@
 #include <bitset>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -29,6 +30,7 @@ class Profile;
 struct WordInFields {
   TextFields fields = 0;
   TermNumber term = 0;
+  std::optional<Language> language = {};  // of the documents in which it counts; none: all
 };
 
 struct QueryContext {

@@ -83,7 +83,7 @@ WordPositions::WordPositions(std::span<const Matcher* const> parts, QueryContext
   may_be_wanted_.set(empty_term_ % may_be_wanted_.size());
 }
 
-WordPositions::Lists WordPositions::find_in(TermCell words) {
+WordPositions::Lists WordPositions::find_in(DocumentNumber document, TermCell words) {
   for (std::vector<Position>& each : positions_) each.clear();
   Position position = 0;
   uint32_t mark = 0;
@@ -98,7 +98,7 @@ WordPositions::Lists WordPositions::find_in(TermCell words) {
     } else if (!may_be_wanted_[entry % may_be_wanted_.size()]) [[likely]] {
       ++position;
     } else if (entry != empty_term_) {
-      add_position(entry, field, position++);
+      add_position(document, entry, field, position++);
     }
   });
   Lists places;
@@ -108,11 +108,14 @@ WordPositions::Lists WordPositions::find_in(TermCell words) {
   return places;
 }
 
-void WordPositions::add_position(TermNumber term, TextFields field, Position position) {
+void WordPositions::add_position(DocumentNumber document, TermNumber term, TextFields field,
+                                 Position position) {
   auto wanted = std::ranges::lower_bound(wanted_, term, {},
                                          [](const Wanted& each) { return each.word.term; });
   for (; wanted != wanted_.end() && wanted->word.term == term && context_.budget.spend();
        ++wanted) {
+    const std::optional<Language> language = wanted->word.language;
+    if (language.has_value() && *language != context_.index.language_of(document)) continue;
     std::vector<Position>& found = positions_[wanted->part];
     if ((wanted->word.fields & field) != 0 && (found.empty() || found.back() != position))
       found.push_back(position);
@@ -127,19 +130,19 @@ void WordPositions::keep_near(DocumentPage& documents, Nearness nearness) {
       [&](DocumentNumber each) { cells.push_back(context_.index.documents()[each].words()); });
   const bool needs_pair = nearness.in_order && nearness.slop == 0 && pair_.has_value();
   size_t next = 0, prefetched = 0;
-  documents.keep_if([&](DocumentNumber) {
+  documents.keep_if([&](DocumentNumber document) {
     for (; prefetched < std::min(next + kAhead, cells.size()); ++prefetched)
       prefetch_words(cells[prefetched]);
     const TermCell words = cells[next++];
     return context_.budget.spend(kStepsPerLookup + words.bytes.size() / 64) &&
            (!needs_pair || words.may_have_pair(pair_->first, pair_->second)) &&
-           is_near(find_in(words), nearness, context_.budget);
+           is_near(find_in(document, words), nearness, context_.budget);
   });
 }
 
 double WordPositions::distance_in(DocumentNumber document) {
   if (positions_.size() < 2 || !context_.budget.spend()) return 1;
-  const Lists places = find_in(context_.index.documents()[document].words());
+  const Lists places = find_in(document, context_.index.documents()[document].words());
   double squares = 0;
   for (size_t i = 1; i < places.size(); ++i)
     squares += std::pow(least_span({places[i - 1], places[i]}, context_.budget), 2);

@@ -38,8 +38,8 @@ class WordPositions {
   };
 
   // Valid until the next call.
-  Lists find_in(TermCell words);
-  void add_position(TermNumber term, TextFields field, Position position);
+  Lists find_in(DocumentNumber document, TermCell words);
+  void add_position(DocumentNumber document, TermNumber term, TextFields field, Position position);
 
   QueryContext& context_;
   std::vector<Wanted> wanted_;                    // by term

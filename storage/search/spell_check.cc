@@ -44,12 +44,12 @@ std::vector<UnknownWord> find_near_words(const SpellingRequest& request, const I
     UnknownWord& unknown = all.emplace_back(query.terms.front().text);
     std::vector<WordInFields> near;
     make_matcher(query, context)->list_words(near);
-    for (const auto& [fields, term] : near) {
-      const std::string_view word = index.words().text_of(term);
+    for (const WordInFields& each : near) {
+      const std::string_view word = index.words().text_of(each.term);
       if (!budget.may_allocate(128 + word.size())) return all;
       unknown.near.emplace(word,
-                           UnknownWord::Near{index.count_shown(index.words().postings(term)),
-                                             is_correction_in(index, {fields, term}, budget)});
+                           UnknownWord::Near{index.count_shown(index.words().postings(each.term)),
+                                             is_correction_in(index, each, budget)});
     }
   }
   return all;

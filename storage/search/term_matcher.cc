@@ -35,7 +35,8 @@ class TermMatcher final : public Matcher {
   bool is_of_words() const override { return query_.kind == Query::Kind::kWord; }
   void list_words(std::vector<WordInFields>& words) const override {
     for (const Group& group : groups_) {
-      for (const Term& term : group.terms) words.push_back({group.fields, term.number});
+      for (const Term& term : group.terms)
+        words.push_back({group.fields, term.number, group.language});
     }
   }
   bool has_position() const override;
@@ -66,12 +67,12 @@ class TermMatcher final : public Matcher {
     PageScores* scores;
   };
 
-  bool add_to_last_group(TermNumber number);
+  // `matches`: how many of its documents count; by default all.
+  bool add_to_last_group(TermNumber number, std::optional<uint32_t> matches = std::nullopt);
   void use_overall_counts(std::span<Term> terms);
   void add_exact(std::string_view text);
   void add_expanded_terms();
   void add_forms(const std::string& word, TextFields fields);
-  [[nodiscard]] bool is_used_in(Language language, TermNumber word) const;
 
   [[nodiscard]] bool is_worth_reading_extracts(size_t candidates) const;
   void find(Group& group, const Finding& finding);
@@ -128,13 +129,13 @@ void TermMatcher::use_overall_counts(std::span<Term> terms) {
   }
 }
 
-bool TermMatcher::add_to_last_group(TermNumber number) {
+bool TermMatcher::add_to_last_group(TermNumber number, std::optional<uint32_t> matches) {
   const PostingList& postings = column_.postings(number);
   const bool is_counted =
       context_.counts != nullptr && !context_.counts->has_sums() && is_of_words();
   const uint32_t documents = is_counted ? context_.index.count_shown(postings) : postings.size();
   groups_.back().terms.push_back({number, documents});
-  postings_ += documents;
+  postings_ += matches.value_or(documents);
   return context_.budget.spend(kTreeSteps);
 }
 
@@ -192,26 +193,16 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
   const uint64_t before = postings_;
   const bool has_languages = context_.index.definition().language_field.has_value();
   column_.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language language) {
-    if (has_languages && !is_used_in(language, number)) return context_.budget.spend();
+    std::optional<uint32_t> matches;
+    if (has_languages) matches = context_.index.count_shown_in(language, column_.postings(number));
+    if (matches == 0U) return context_.budget.spend();
     const auto of_group = has_languages ? std::optional(language) : std::nullopt;
     if (groups_.size() == first_group || groups_.back().language != of_group)
       groups_.push_back({.fields = fields, .language = of_group});
-    return add_to_last_group(number);
+    return add_to_last_group(number, matches);
   });
   const uint64_t documents = context_.overall(Counts::Of::kForms, postings_ - before);
   for (Group& group : std::span(groups_).subspan(first_group)) group.documents = documents;
-}
-
-// A word keeps a stem when the last document of that language loses it. Counting such a word would
-// make scores depend on the node's history.
-bool TermMatcher::is_used_in(Language language, TermNumber word) const {
-  for (PostingList::Cursor cursor(column_.postings(word), 0); !cursor.at_end(); cursor.skip(1)) {
-    if (context_.index.language_of(cursor.document()) == language &&
-        !context_.index.documents().hidden().has(cursor.document()))
-      return true;
-    if (!context_.budget.spend()) break;
-  }
-  return false;
 }
 
 bool TermMatcher::has_position() const {

@@ -103,7 +103,7 @@ void SearchContents::reply_highlighted(resp::ReplyWriter& reply, std::string_vie
 
 void SearchContents::reply(resp::ReplyWriter& reply, const search::Match& match) {
   const storage::Entry& entry = match.value.entry;
-  if (highlighter_ != nullptr) highlighter_->begin_row();
+  if (highlighter_ != nullptr) highlighter_->begin_row(match.value);
   const size_t mark = reply.begin_map();
   size_t pairs = 0;
   for (const auto& [which, name] : distances_) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "storage/json/matches.h"
+#include "storage/search/field_values.h"
 #include "storage/search/highlight/field_choice.h"
 #include "storage/search/highlight/query_words.h"
 
@@ -25,7 +26,11 @@ class Highlighter {
   Highlighter& operator=(const Highlighter&) = delete;
 
   // A search cannot pause within a row, so the work until the next call is limited.
-  void begin_row() { last_step_of_row_ = budget_.spent_steps() + kMaxStepsPerRow; }
+  void begin_row(const IndexedValue& value) {
+    last_step_of_row_ = budget_.spent_steps() + kMaxStepsPerRow;
+    if (definition_.language_field.has_value())
+      words_.set_language(language_of(value, definition_));
+  }
 
   [[nodiscard]] const FieldChoice& choice() const { return choice_; }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "storage/search/folding.h"
 #include "storage/search/highlight/growth.h"
@@ -50,7 +51,8 @@ void QueryWords::add_query(const Query& query, const Index& index) {
 void QueryWords::add_exact(std::string_view text, TextFields fields, const Index& index) {
   const std::optional<TermNumber> number = index.words().find(text);
   const uint64_t documents = number.has_value() ? documents_with(*number, index) : 0;
-  add_word(text, {fields, {term_count_++, weight_of(Counts::Of::kWord, text, documents, index)}});
+  add_word(text, {fields, {term_count_++, weight_of(Counts::Of::kWord, text, documents, index)}},
+           words_);
 }
 
 // As for scores, the other forms count as one word, and the stem as another.
@@ -59,14 +61,16 @@ void QueryWords::add_forms(std::string_view text, TextFields fields, const Index
   if (stem != text) add_exact(stem, fields, index);
   const TermColumn& column = index.words();
   uint64_t documents = 0;
-  column.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language) {
-    documents += documents_with(number, index);
+  const bool has_languages = definition_.language_field.has_value();
+  column.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language language) {
+    documents += has_languages ? index.count_shown_in(language, column.postings(number))
+                               : documents_with(number, index);
     return budget_.spend(kTreeSteps);
   });
   const Word form{fields & definition_.stemmed_fields,
                   {term_count_++, weight_of(Counts::Of::kStem, stem, documents, index)}};
-  column.visit_with_stem(stem, [&](std::string_view word, TermNumber, Language) {
-    add_word(word, form);
+  column.visit_with_stem(stem, [&](std::string_view word, TermNumber, Language language) {
+    add_word(word, form, has_languages ? forms_[language] : words_);
     return budget_.spend(kTreeSteps);
   });
 }
@@ -87,25 +91,28 @@ uint32_t QueryWords::weight_of(Counts::Of what, std::string_view text, uint64_t 
                                1);
 }
 
-void QueryWords::add_word(std::string_view text, const Word& word) {
-  add_spelling(text, word);
+void QueryWords::add_word(std::string_view text, const Word& word, WordMap<Word>& words) {
+  add_spelling(text, word, words);
   // The index also has words of FOLD fields with their accents, but find_in() sees them without.
   const TextFields folded = word.fields & definition_.folded_fields;
   if (folded != 0 && budget_.may_allocate(text.size()))
-    add_spelling(fold_words(text), {folded, word.term});
+    add_spelling(fold_words(text), {folded, word.term}, words);
 }
 
-void QueryWords::add_spelling(std::string_view text, const Word& word) {
+void QueryWords::add_spelling(std::string_view text, const Word& word, WordMap<Word>& words) {
   // The table doubles when it is seven eighths full.
-  const bool may_grow = words_.size() == words_.capacity() - words_.capacity() / 8;
-  const size_t slots = may_grow ? 2 * words_.capacity() : 0;
+  const bool may_grow = words.size() == words.capacity() - words.capacity() / 8;
+  const size_t slots = may_grow ? 2 * words.capacity() : 0;
   if (!budget_.may_allocate(text.size() + slots * (sizeof(std::string) + sizeof(Word)))) return;
-  words_.try_emplace(std::string(text), word).first->second.fields |= word.fields;
+  words.try_emplace(std::string(text), word).first->second.fields |= word.fields;
 }
 
 std::optional<QueryTerm> QueryWords::term_of(std::string_view word, TextFields field) {
-  const auto found = words_.find(word);
-  if (found != words_.end() && (found->second.fields & field) != 0) return found->second.term;
+  for (const WordMap<Word>* words : {&std::as_const(words_), forms_of_key_}) {
+    if (words == nullptr) continue;
+    const auto found = words->find(word);
+    if (found != words->end() && (found->second.fields & field) != 0) return found->second.term;
+  }
   if (patterns_.empty()) return std::nullopt;
   constexpr size_t kMostWords = 14'000, kLongestWord = 64;
   if (word.size() > kLongestWord) return pattern_of(word, field);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,8 @@ class QueryWords {
   // The request, the budget and the index's definition outlive it. `counts`: null without shards.
   QueryWords(const QueryRequest& request, const Index& index, QueryBudget& budget, Counts* counts);
 
+  // Of the key whose texts follow.
+  void set_language(Language language) { forms_of_key_ = &forms_[language]; }
   // In the text's order, and without overlaps.
   [[nodiscard]] std::vector<Hit> find_in(std::string_view text, const Field& field);
 
@@ -53,8 +56,8 @@ class QueryWords {
   // The inverse document frequency of the scorer TFIDF: rare words weigh more in a summary.
   [[nodiscard]] uint32_t weight_of(Counts::Of what, std::string_view text, uint64_t documents,
                                    const Index& index);
-  void add_word(std::string_view text, const Word& word);
-  void add_spelling(std::string_view text, const Word& word);
+  void add_word(std::string_view text, const Word& word, WordMap<Word>& words);
+  void add_spelling(std::string_view text, const Word& word, WordMap<Word>& words);
   [[nodiscard]] std::optional<QueryTerm> term_of(std::string_view word, TextFields field);
   [[nodiscard]] std::optional<QueryTerm> pattern_of(std::string_view word, TextFields field);
 
@@ -63,6 +66,9 @@ class QueryWords {
   QueryBudget& budget_;
   Counts* const counts_;  // only for the constructor
   WordMap<Word> words_;
+  // With LANGUAGE_FIELD, the forms of a word count only in keys of their language.
+  std::map<Language, WordMap<Word>> forms_;
+  const WordMap<Word>* forms_of_key_ = nullptr;
   std::deque<Pattern> patterns_;  // a PatternScan cannot move
   // The results of pattern_of(), for plain fields and for those with FOLD.
   std::array<WordMap<std::optional<QueryTerm>>, 2> remembered_;

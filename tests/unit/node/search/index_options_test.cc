@@ -106,6 +106,16 @@ TEST_F(SearchIndexOptions, EachKeyIsStemmedInItsLanguage) {
   EXPECT_EQ(find_set("runs"), "de unknown");
 }
 
+TEST_F(SearchIndexOptions, AFormOfAnotherLanguageIsNeitherNearNorHighlighted) {
+  check(R"(
+    FT.CREATE i LANGUAGE_FIELD lang SCHEMA t TEXT -> +OK
+    HSET de t Häuser lang german -> :2
+    HSET en t tea,Häuser,pot,cup,haus -> :1
+    FT.SEARCH i tea,haus SLOP 0 NOCONTENT -> *1 :0
+    FT.SEARCH i tea,haus HIGHLIGHT -> *3 :1 en *2 t <b>tea</b>,Häuser,pot,cup,<b>haus</b>
+    FT.SEARCH i haus INKEYS 1 de HIGHLIGHT -> *3 :1 de *2 t <b>Häuser</b>)");
+}
+
 TEST_F(SearchIndexOptions, ScoresWithLanguagesDoNotDependOnTheNodesPast) {
   constexpr const char* kWords[] = {"häuser", "hauses", "haus", "running", "runs", "maisons"};
   constexpr const char* kLanguages[] = {"german", "english", "french"};
