@@ -16,6 +16,8 @@ from integration.migration_fixture import (  # noqa: E402
     MigrationTest, Refused, as_map, value_of, wait_for)
 
 EARLIER, CURRENT = os.environ["KVORUM_EARLIER_SERVER"], os.environ["KVORUM_SERVER"]
+CREATE_INDEX = "FT.CREATE i PREFIX 1 doc: SCHEMA n NUMERIC".split()
+KEYS_OF_BOTH_HALVES = "doc:{b}", "doc:{a}"
 
 
 class ClusterClient:
@@ -173,6 +175,42 @@ class ShardUpgrade(MigrationTest):
         wait_for(lambda: all(map(is_balanced, leaders)), "the slots are divided evenly")
         self.expect_progress()
 
+    def check_search_works(self, shards):
+        self.assertEqual(shards[0].leader().ask(*CREATE_INDEX), b"OK")
+        with contextlib.closing(ClusterClient(self.world.nodes())) as client:
+            for key in KEYS_OF_BOTH_HALVES:
+                client.ask("HSET", key, "n", 1)
+        for node in self.world.nodes():
+            self.assertEqual(node.ask("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [2])
+
+    def test_a_cluster_with_indexes_grows_once_its_version_is_raised(self):
+        old, added = shards = [self.world.add_cluster(name, 1) for name in ("old", "added")]
+        for shard in shards:
+            shard.add_flags("--shard-secret", "secret",
+                            "--peers", f"1=127.0.0.1:{shard.nodes[0].port}")
+        (node,), (other,) = old.nodes, added.nodes
+        node.command[0] = EARLIER
+        for shard in shards:
+            shard.start()
+        old.leader().ask("SHARD", "CREATE")
+        node.ask(*CREATE_INDEX)
+        for key in KEYS_OF_BOTH_HALVES:
+            node.ask("HSET", key, "n", 1)
+        node.stop()
+        node.command[0] = CURRENT
+        node.start()
+        added.leader()
+        add = ("SHARD", "ADD", f"127.0.0.1:{other.port}")
+        with self.assertRaisesRegex(Refused, "search indexes.*MEMBER UPGRADE"):
+            old.leader().ask(*add)
+        wait_for(lambda: node.ask("MEMBER", "UPGRADE"), "the version is raised")
+        self.assertEqual(node.ask(*add), b"OK")
+        node.ask("SHARD", "REBALANCE")
+        wait_for(lambda: other.ask("DBSIZE") == 1 and node.info("shards")["shard_moves"] == "0",
+                 "a key has moved")
+        for each in (node, other):
+            self.assertEqual(each.ask("FT.SEARCH", "i", "*", "LIMIT", 0, 0), [2])
+
     def test_no_key_is_lost_and_mixed_builds_work_together(self):
         first, second = shards = self.create_with_earlier_build()
         self.start_load()
@@ -188,6 +226,8 @@ class ShardUpgrade(MigrationTest):
         self.check_message_crosses(old, new)
         self.check_message_crosses(new, old)
         self.assertEqual([is_upgraded(shard.leader()) for shard in shards], [True, False])
+        with self.assertRaisesRegex(Refused, "MEMBER UPGRADE"):
+            new.ask(*CREATE_INDEX)
 
         for node in self.world.nodes():
             if not is_upgraded(node):
@@ -195,6 +235,7 @@ class ShardUpgrade(MigrationTest):
         self.check_new_version_works(shards)
         keys = self.end_load()
         self.assertEqual(sum(shard.leader().ask("DBSIZE") for shard in shards), keys)
+        self.check_search_works(shards)
 
 
 if __name__ == "__main__":
