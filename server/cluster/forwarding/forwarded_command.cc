@@ -11,6 +11,7 @@
 #include "server/engine/dispatch/users_to_load.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/search/shard_parts.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/usable_databases.h"
 #include "storage/keyspace/hash_slot.h"
@@ -134,6 +135,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
   forwarded.repeat = repeat_of(session, command, inner.command);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
+  forwarded.changes_search_settings = changes_search_settings(command);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
   forwarded.sets_users = has_flag(session, command, kSetsUsers);
   if (command.flags & kLoadsUsers) forwarded.more().attachment = attachment_of_load(node, session);

@@ -75,6 +75,7 @@ struct ForwardedCommand {
   bool runs_scripts = false;
   bool sets_options = false;  // CONFIG SET of the cluster's options, or EXEC with one
   bool sets_users = false;
+  bool changes_search_settings = false;
   bool silent = false;             // CLIENT REPLY: its reply is dropped
   bool inherits_database = false;  // from an EXEC before it, whose outcome is not known yet
   // XREAD BLOCK with `$`, which would mean something else at a second leader. So the leader first

@@ -77,6 +77,11 @@ bool read_added_document(CommandContext& context, const search::Definition& defi
 // As in Redis, the first document with a score gives its index a SCORE_FIELD.
 bool give_index_score_field(CommandContext& context, const search::NamedIndex& named) {
   if (named.definition->score_field.has_value() || named.definition->is_on_json()) return true;
+  if (role_in_search(context) != SearchRole::kWhole) {  // only this shard would get it
+    return fail_with(context,
+                     "ERR With several shards, a score other than 1 needs an index that was "
+                     "created with SCORE_FIELD __score");
+  }
   if (!check_index_rights(context, named.definition, kReadsKey)) return false;
   const std::array<std::string_view, 2> option = {"SCORE_FIELD", kAddedScoreField};
   const std::string name = named.name;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/long_work.h"
+#include "server/engine/search/shard_parts.h"
 
 namespace kvorum::server {
 namespace {
@@ -51,18 +52,30 @@ void LongSearches::tick() {
   }
 }
 
-bool LongSearches::free_one(int64_t least_idle_us) {
-  if (ledger_->discarded.empty()) {
-    const auto idle_since = [](const auto& each) {
-      return each.second.job == nullptr ? INT64_MAX : each.second.idle_since_us;
-    };
-    const auto oldest = std::ranges::min_element(cursors_, {}, idle_since);
-    if (oldest == cursors_.end() ||
-        idle_since(*oldest) > task_.clock.monotonic_us() - least_idle_us)
-      return false;
-    cursors_.erase(oldest);
-    ++task_.statistics.evicted_cursors;
+bool LongSearches::drop_longest_idle(int64_t idle_before_us) {
+  const auto of_cursor = [](const auto& each) {
+    return each.second.job == nullptr ? INT64_MAX : each.second.idle_since_us;
+  };
+  const auto of_part = [](const ShardPart* each) {
+    return each->job == nullptr ? INT64_MAX : each->idle_since_us.value_or(INT64_MAX);
+  };
+  const auto cursor = std::ranges::min_element(cursors_, {}, of_cursor);
+  const auto part = std::ranges::min_element(parts_, {}, of_part);
+  const int64_t cursor_us = cursor == cursors_.end() ? INT64_MAX : of_cursor(*cursor);
+  const int64_t part_us = part == parts_.end() ? INT64_MAX : of_part(*part);
+  if (std::min(cursor_us, part_us) > idle_before_us) return false;
+  if (part_us < cursor_us) {
+    (*part)->job = nullptr;
+  } else {
+    cursors_.erase(cursor);
   }
+  ++task_.statistics.evicted_cursors;
+  return true;
+}
+
+bool LongSearches::free_one(int64_t least_idle_us) {
+  if (ledger_->discarded.empty() && !drop_longest_idle(task_.clock.monotonic_us() - least_idle_us))
+    return false;
   if (ledger_->discarded.empty()) return true;
   while (ledger_->discarded.back()->release()) base::keep_alive();
   ledger_->discarded.pop_back();

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,6 +17,8 @@
 #include "server/engine/session/reply_receipts.h"
 
 namespace kvorum::server {
+
+struct ShardPart;
 
 class LongSearches {
  public:
@@ -61,13 +64,15 @@ class LongSearches {
   }
   [[nodiscard]] bool holds_memory() const { return tick_wanted() || ledger_->owned != 0; }
 
-  // Frees a search that has ended, or else the cursor that has been idle longest, if that is at
-  // least so long. False: there is neither.
+  // Frees a search that has ended, or else the cursor or part that has been idle longest, if that
+  // is at least so long. False: there is none.
   bool free_one(int64_t least_idle_us);
 
   // By their numbers, which are random, so that no other node has the same.
   [[nodiscard]] std::map<uint64_t, Cursor>& cursors() { return cursors_; }
   [[nodiscard]] size_t count_cursors(std::string_view index) const;
+  // The parts that this node runs for searches among shards. Their owner adds and removes them.
+  [[nodiscard]] std::list<ShardPart*>& parts() { return parts_; }
 
  private:
   // Of the jobs that share() has had.
@@ -81,10 +86,13 @@ class LongSearches {
     std::weak_ptr<Ledger> ledger;  // a session may outlive this object
   };
 
+  bool drop_longest_idle(int64_t idle_before_us);
+
   TaskContext& task_;
   const std::shared_ptr<Ledger> ledger_ = std::make_shared<Ledger>();
   std::deque<std::weak_ptr<SlicedQuery>> running_;  // they take turns
   std::map<uint64_t, Cursor> cursors_;
+  std::list<ShardPart*> parts_;
   int64_t swept_us_ = 0;
 };
 

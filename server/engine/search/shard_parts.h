@@ -41,6 +41,9 @@ struct PartOptions {
 struct ShardPart {
   PartOptions options;
 
+  // Monotonic, while it waits to be asked for the next page. LongSearches may then drop `job`.
+  std::optional<int64_t> idle_since_us;
+
   // --- From the handler.
   PartOutcome outcome = PartOutcome::kLastPage;
   std::shared_ptr<SlicedQuery> job;      // has the next page
@@ -88,6 +91,12 @@ inline constexpr int kShardBitsOfCursor = 20;
 // Such a command merges the parts of all shards, if there are several.
 [[nodiscard]] constexpr bool reads_index(const Command& command) {
   return (command.flags & command_flag::kUsesIndex) && !(command.flags & command_flag::kWrite);
+}
+
+// Such a command runs at all shards: it changes an index, an alias, synonyms or a dictionary.
+[[nodiscard]] constexpr bool changes_search_settings(const Command& command) {
+  return (command.flags & command_flag::kWrite) && command.group == "search" &&
+         command.keys.first == 0;
 }
 
 }  // namespace kvorum::server

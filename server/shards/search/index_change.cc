@@ -100,6 +100,8 @@ IndexChange::Calls IndexChange::ask(const std::vector<storage::Shard>& shards, b
 
 base::Steps IndexChange::check_at(std::vector<storage::Shard> shards) {
   constexpr std::string_view kFitsAny = "$0\r\n\r\n";
+  // This shard comes first, so a refusal that all would give names none.
+  std::ranges::stable_partition(shards, [&](const auto& each) { return each.id == self_; });
   const Calls calls = ask(shards, /*only_checks=*/true);
   co_await await_replies(calls);
   if (!retryable_error_.empty()) co_return;

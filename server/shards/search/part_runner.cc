@@ -1,6 +1,7 @@
 #include "server/shards/search/part_runner.h"
 
 #include <algorithm>
+#include <list>
 #include <optional>
 #include <string>
 
@@ -18,7 +19,11 @@ using shard_link::PartRequest;
 class PartRunner::Part final : public SessionOwner {
  public:
   Part(PartRunner& runner, std::shared_ptr<LinkChannel> from, uint64_t call)
-      : channel(std::move(from)), reply{call}, runner_(runner) {
+      : channel(std::move(from)),
+        reply{call},
+        runner_(runner),
+        listed_(runner.parts_.context.node.index_upkeep().long_searches().parts()),
+        place_(listed_.insert(listed_.end(), &state)) {
     session.proxy.part = &state;
     // As for a follower's client: the strictest level, whatever the client has asked for.
     session.settings.consistency = Consistency::kLinearizable;
@@ -26,6 +31,7 @@ class PartRunner::Part final : public SessionOwner {
   }
   ~Part() {
     Node& node = runner_.parts_.context.node;
+    listed_.erase(place_);
     session.detach_owner();
     node.cluster_interface().session_closed(session);
     node.gates().forget(session);
@@ -47,6 +53,8 @@ class PartRunner::Part final : public SessionOwner {
 
  private:
   PartRunner& runner_;
+  std::list<ShardPart*>& listed_;
+  const std::list<ShardPart*>::iterator place_;
 };
 
 PartRunner::PartRunner(LeaderParts parts, ReplyHere reply_here)
@@ -62,6 +70,7 @@ void PartRunner::receive(std::shared_ptr<LinkChannel> from, PartRequest request)
   if (part == nullptr) part = std::make_unique<Part>(*this, std::move(from), request.call);
   if (request.kind != kEnd && std::exchange(part->owes_reply, true)) return;
   part->request = request.kind;
+  part->state.idle_since_us.reset();
   part->asked_us = parts_.context.task.clock.patience_us();
   ++part->session.connection.inputs;
   if (request.kind == kRun) {
@@ -112,7 +121,7 @@ std::string PartRunner::obstacle_to(Part& part) const {
   if (!is_of_deployment) return "CLUSTERDOWN It has left the deployment";
   if (!part.failure.empty()) return part.failure;
   if (part.request == PartRequest::Kind::kNextPage && part.state.job == nullptr)
-    return "ERR there is no further page";
+    return "OOM It has dropped its unread rows to stay within memory-limit";
   const Command* const command = parts_.context.commands.find(part.command.words.front());
   if (command == nullptr || command->group != "search" || !command->subcommands.empty())
     return "ERR Another shard does not know this search command";
@@ -175,6 +184,7 @@ void PartRunner::send_reply(Part& part) {
     part.channel->send(encode(piece));
   }
   part.owes_reply = false;
+  part.state.idle_since_us = parts_.context.task.clock.monotonic_us();
   const std::shared_ptr<LinkChannel> channel = part.channel;
   if (piece.outcome != PartOutcome::kPage) part.state.job = nullptr;
   const bool goes_on = piece.outcome == PartOutcome::kPage ||

@@ -162,11 +162,12 @@ class Deployment(contextlib.ExitStack):
 class SameAnswers(ShardsTest):
     def setUp(self):
         super().setUp()
-        shards = [self.candidate(size, "--fsync", "never") for size in (3, 1, 1)]
+        flags = "--fsync", "never", "--search-timeout", "0"  # answers must not depend on speed
+        shards = [self.candidate(size, *flags) for size in (3, 1, 1)]
         self.create(*shards)
         nodes = [node for shard in shards for node in shard.nodes]
         self.shards = self.enterContext(Deployment(nodes))
-        self.single = self.enterContext(Deployment([self.node("--fsync", "never")]))
+        self.single = self.enterContext(Deployment([self.node(*flags)]))
 
     def compare(self, seed, rng, data, commands):
         for each in (self.shards, self.single):
@@ -203,6 +204,23 @@ class SameAnswers(ShardsTest):
                 commands += [[*drawn_texts.draw_synonym_search(rng), "WITHSCORES"]]
                 commands += [drawn_texts.draw_spell_check(rng, "included", "excluded")]
                 commands += [["FT.SPELLCHECK", "i", f"@u:({drawn_texts.draw_text(rng)[:-1]} tee)"]]
+            self.compare(seed, rng, data, commands)
+
+    def test_keys_of_several_languages(self):
+        languages = "english", "german", "french"
+        words = "run running runs haus hauses häuser chante chanter chantes rune runen".split()
+        for seed in range(SEED, SEED + ROUNDS):
+            rng = random.Random(seed)
+            data = ["FT.CREATE i LANGUAGE_FIELD l SCHEMA t TEXT".split()]
+            for n in range(24):
+                text = " ".join(rng.choices(words, k=rng.randint(1, 5)))
+                data.append(["HSET", f"k{n}", "l", rng.choice(languages), "t", text])
+            commands = []
+            for _ in range(60):
+                query = rng.choice(" |").join(rng.choices(words, k=rng.randint(1, 2)))
+                options = ["LANGUAGE", rng.choice(languages), *draw_scorer(rng)]
+                options += some(rng, (["SLOP", "0"], ["HIGHLIGHT"], ["SUMMARIZE", "LEN", "1"]), 0.3)
+                commands.append(["FT.SEARCH", "i", query, "WITHSCORES", *options])
             self.compare(seed, rng, data, commands)
 
     def test_answers_of_many_pages(self):
@@ -261,7 +279,7 @@ class LeavingClients(ShardsTest):
         self.assertEqual(parts_run_at(other), before + 4)
 
 
-class SmallAskedLeader(ShardsTest):
+class SmallShard(ShardsTest):
     LIMIT_MB = 96
 
     def setUp(self):
@@ -281,6 +299,20 @@ class SmallAskedLeader(ShardsTest):
             self.asked.ask("FT.SEARCH", "i", "*")
         self.assertLess(peak_mb(self.asked), self.LIMIT_MB)
         self.assertEqual(self.asked.ask("FT.SEARCH", "i", "*", "NOCONTENT"), [1, b"foo"])
+
+    def test_idle_cursors_of_another_shard_make_room(self):
+        for n in range(6000):
+            self.client.run("HSET", f"{{bar}}{n}", "n", n, "long", "x" * 1000)
+        command = "FT.AGGREGATE i * LOAD 1 @long SORTBY 1 @n MAX 6000 WITHCURSOR COUNT 1".split()
+        other = self.client.ports[1]
+
+        def open_cursor():
+            with contextlib.suppress(Refused):  # while the others have not been idle for long
+                self.client.run(*command, port=other)
+            return int(self.asked.info("search")["search_evicted_cursors"]) > 0
+
+        wait_for(open_cursor, "a part is dropped")
+        self.assertLess(peak_mb(self.asked), self.LIMIT_MB)
 
     def test_many_clients_share_the_memory(self):
         for n in range(400):
@@ -346,7 +378,7 @@ class Reshaping(ShardsTest):
 
 
 if __name__ == "__main__":
-    if SANITIZED and sys.argv[1:] == ["SmallAskedLeader"]:
+    if SANITIZED and sys.argv[1:] == ["SmallShard"]:
         print("a sanitizer replaces jemalloc")
         sys.exit(SKIPPED)
     unittest.main(buffer=True)

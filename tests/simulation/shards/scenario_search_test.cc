@@ -207,6 +207,39 @@ TEST(ShardSearchTest, ARefusalAfterAnUnknownOutcomeTellsToRepeatTheChange) {
   EXPECT_EQ(story.ask(kA, "FT.ALIASLIST i"), "[alias]");
 }
 
+TEST(ShardSearchTest, AFollowerDoesNotRepeatAChangeWhoseLeaderIsLost) {
+  SearchScenario story;
+  const auto& nodes = story.site(kA).nodes();
+  const auto follower =
+      std::ranges::find_if(nodes, [](const auto& each) { return !each->leads(); });
+  RegionClient client(story.federation(), (*follower)->id());
+  story.send_until_logged(client, kA, "FT.DROPINDEX i DD");
+  story.isolate(kB);
+  story.run_ms(100);
+  story.site(kA).leader()->crash();
+  EXPECT_THAT(client.answer(60'000), StartsWith("-TIMEOUT "));
+}
+
+TEST(ShardSearchTest, ARefusalThatEachShardWouldGiveNamesNone) {
+  SearchScenario story({1, 1});
+  EXPECT_EQ(story.ask(kA, "ACL SETUSER app on >word ~other:* +@all"), "OK");
+  story.run_ms(500);
+  for (const size_t index : {kA, kB}) {
+    RegionClient client = story.at_leader(index);
+    EXPECT_EQ(client.ask("AUTH app word"), "OK");
+    EXPECT_THAT(client.ask("FT.DROPINDEX i"), StartsWith("-NOPERM User does not have"));
+  }
+}
+
+TEST(ShardSearchTest, ADocumentsScoreChangesNoDefinition) {
+  SearchScenario story({1, 1});
+  EXPECT_THAT(story.ask(kA, "FT.ADD i {bar}1 0.5 FIELDS n 3"), HasSubstr("SCORE_FIELD __score"));
+  EXPECT_EQ(story.ask(kA, kBothKeys), kBoth);
+  EXPECT_EQ(story.ask(kA, "FT.CREATE j SCORE_FIELD __score SCHEMA m NUMERIC"), "OK");
+  EXPECT_EQ(story.ask(kA, "FT.ADD j {bar}1 0.5 FIELDS m 3"), "OK");
+  EXPECT_EQ(story.ask(kB, "FT.SEARCH j @m:[3,3] NOCONTENT"), "[1 {bar}1]");
+}
+
 // The lock is at one of the two shards, so once the first change loses it with the link.
 TEST(ShardSearchTest, AChangeThatLosesItsLockIsMadeAgainEverywhere) {
   for (const auto& [first, second] : {std::pair(kA, kB), std::pair(kB, kA)}) {
@@ -396,6 +429,21 @@ TEST(ShardSearchTest, ACursorFailsIfAShardLosesItsPart) {
   EXPECT_THAT(story.ask(kA, read + " COUNT 1000"),
               StartsWith("-TRYAGAIN The link to the shard of"));
   EXPECT_THAT(story.ask(kA, read), StartsWith("-Cursor not found"));
+}
+
+TEST(ShardSearchTest, AShardThatNeedsMemoryDropsItsPartOfAnIdleCursor) {
+  SearchScenario story({1, 1});
+  story.add_long_keys();
+  const std::string read = story.open_cursor();
+  story.run_ms(500);
+  server::LongSearches& searches = story.node(kB).node()->index_upkeep().long_searches();
+  story.node(kB).post([&] {
+    EXPECT_FALSE(searches.free_one(/*least_idle_us=*/1'000'000));
+    EXPECT_TRUE(searches.free_one(/*least_idle_us=*/100'000));
+  });
+  story.run_ms(100);
+  EXPECT_FALSE(story.holds_search(kB));
+  EXPECT_THAT(story.ask(kA, read + " COUNT 1000"), StartsWith("-OOM At the shard of node-21:7000"));
 }
 
 TEST(ShardSearchTest, PartsEndWithTheirCursorOrTheirLink) {
