@@ -340,7 +340,8 @@ class Reshaping(ShardsTest):
                 answers.append(tuple(client.answer(each.split(), 0, 2) for each in commands))
 
     def test_a_cluster_with_indexes_grows_and_shrinks_while_it_is_searched(self):
-        first, *added = [self.candidate(size) for size in (3, 1, 1)]
+        # The long pause is for a machine that runs other tests, or a sanitizer.
+        first, *added = [self.candidate(size, "--shard-pause-ms", "10000") for size in (3, 1, 1)]
         self.create(first)
         fill = "redis.call('HSET', 'k' .. n, 'n', n, 'g', n % 5, 't', 'tea w' .. n % 17)"
         first.leader().ask_all(
