@@ -194,7 +194,11 @@ void TermMatcher::add_forms(const std::string& word, TextFields fields) {
   const bool has_languages = context_.index.definition().language_field.has_value();
   column_.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language language) {
     std::optional<uint32_t> matches;
-    if (has_languages) matches = context_.index.count_shown_in(language, column_.postings(number));
+    if (has_languages) {
+      const PostingList& postings = column_.postings(number);
+      if (!context_.budget.spend(postings.size())) return false;
+      matches = context_.index.count_shown_in(language, postings);
+    }
     if (matches == 0U) return context_.budget.spend();
     const auto of_group = has_languages ? std::optional(language) : std::nullopt;
     if (groups_.size() == first_group || groups_.back().language != of_group)

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "tools/ctl/attempts.h"
+#include "tools/ctl/failures.h"
 #include "tools/ctl/shard_commands.h"
 #include "tools/ctl/source_cluster.h"
 #include "tools/ctl/wanted_shards.h"
@@ -165,10 +166,14 @@ absl::Status stop_following_at_leader(Procedure& run, NodeClient& node) {
   });
 }
 
+using IndexNames = std::set<std::string>;
+
 // Empty if the user may not list them.
-std::set<std::string> read_index_names(NodeClient& node) {
-  const resp::Reply names = node.ask({"FT._LIST"}).value_or(resp::Reply());
-  return {std::from_range, std::views::transform(names.elements, &resp::Reply::text)};
+absl::StatusOr<IndexNames> read_index_names(NodeClient& node) {
+  const absl::StatusOr<resp::Reply> names = node.ask({"FT._LIST"});
+  if (error_word(names.status()) == "NOPERM") return IndexNames();
+  if (!names.ok()) return names.status();
+  return IndexNames(std::from_range, std::views::transform(names->elements, &resp::Reply::text));
 }
 
 // Once a cluster is a shard, clients may write to it. The source must not take writes as well.
@@ -333,23 +338,27 @@ class MoveIn {
         "the source's masters or their slots have changed: repeat the command");
   }
 
-  absl::Status check_same_index_names() {
-    const std::set<std::string> names = read_index_names(shards_.front().node);
-    return for_each([&](size_t i) {
-      if (read_index_names(shards_[i].node) == names) return absl::OkStatus();
+  // An error if the clusters differ in them.
+  absl::StatusOr<IndexNames> read_common_index_names() {
+    NodeClient& first = shards_.front().node;
+    absl::StatusOr<IndexNames> names = read_index_names(first);
+    for (WantedShard& each : shards_ | std::views::drop(1)) {
+      const absl::StatusOr<IndexNames> own = names.ok() ? read_index_names(each.node) : names;
+      if (!own.ok()) return own.status();
+      if (*own == *names) continue;
       return absl::AbortedError(
-          base::concat(shards_.front().node.address(), " and ", shards_[i].node.address(),
+          base::concat(first.address(), " and ", each.node.address(),
                        " have different search indexes, but all shards need the same"));
-    });
+    }
+    return names;
   }
 
-  // Shards compare the words of a definition. An index that came in a master's copy has other words
-  // than the same index from its later commands.
+  // Shards compare definitions argument by argument. An index from a master's copy is spelled
+  // differently than the same index from a replicated FT.CREATE.
   absl::Status align_indexes() {
-    if (shards_.size() == 1 || read_index_names(shards_.front().node).empty()) return {};
-    const absl::Status status = check_same_index_names();
-    return status.ok() ? run_.send_and_say(shards_.front().node, {"SHARD", "ALIGN", "INDEXES"})
-                       : status;
+    const absl::StatusOr<IndexNames> names = read_common_index_names();
+    if (!names.ok() || names->empty() || shards_.size() == 1) return names.status();
+    return run_.send_and_say(shards_.front().node, {"SHARD", "ALIGN", "INDEXES"});
   }
 
   absl::Status switch_over(bool& create_unanswered) {
@@ -371,7 +380,7 @@ class MoveIn {
     if (status.ok()) status = pause_writers(run_, masters_, nodes_to_pause_, kLastPause);
     if (status.ok()) status = catch_up_all();  // the first pause may have ended meanwhile
     if (status.ok()) status = check_masters_unchanged();
-    if (status.ok()) status = check_same_index_names();
+    if (status.ok()) status = read_common_index_names().status();
     if (!status.ok()) return as_final(status);
     run_.forget("follow");
     run_.on_failure("stop following", [] {

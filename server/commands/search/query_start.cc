@@ -5,7 +5,7 @@
 namespace kvorum::server {
 namespace {
 
-// Counting has no timeout: it only looks up the query's words, and their number is limited.
+// Counting does what the start of a search does. It cannot pause, so it needs no timeout.
 class CountingJob final : public QueryJob {
  public:
   CountingJob(CommandContext& context, search::Index& index, CountForQuery count)

@@ -60,14 +60,14 @@ bool LongSearches::drop_longest_idle(int64_t idle_before_us) {
     return each->job == nullptr ? INT64_MAX : each->idle_since_us.value_or(INT64_MAX);
   };
   const auto cursor = std::ranges::min_element(cursors_, {}, of_cursor);
+  // Parts come last, as one waits between its pages even while its cursor is being read.
   const auto part = std::ranges::min_element(parts_, {}, of_part);
-  const int64_t cursor_us = cursor == cursors_.end() ? INT64_MAX : of_cursor(*cursor);
-  const int64_t part_us = part == parts_.end() ? INT64_MAX : of_part(*part);
-  if (std::min(cursor_us, part_us) > idle_before_us) return false;
-  if (part_us < cursor_us) {
+  if (cursor != cursors_.end() && of_cursor(*cursor) <= idle_before_us) {
+    cursors_.erase(cursor);
+  } else if (part != parts_.end() && of_part(*part) <= idle_before_us) {
     (*part)->job = nullptr;
   } else {
-    cursors_.erase(cursor);
+    return false;
   }
   ++task_.statistics.evicted_cursors;
   return true;

@@ -23,8 +23,7 @@ bool is_flush(const Command& command) {
 
 // Among several shards it would wait for the others, which a script or transaction cannot.
 bool asks_all_shards(const Command& command) {
-  return command.group == "search" && command.keys.first == 0 &&
-         (command.flags & (command_flag::kUsesIndex | command_flag::kWrite));
+  return reads_index(command) || changes_search_settings(command);
 }
 
 bool asks_all_shards_in_transaction(const Session& session, const Command& command) {

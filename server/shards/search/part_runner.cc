@@ -184,7 +184,8 @@ void PartRunner::send_reply(Part& part) {
     part.channel->send(encode(piece));
   }
   part.owes_reply = false;
-  part.state.idle_since_us = parts_.context.task.clock.monotonic_us();
+  // This shard's own part ends with its cursor.
+  if (part.channel != nullptr) part.state.idle_since_us = parts_.context.task.clock.monotonic_us();
   const std::shared_ptr<LinkChannel> channel = part.channel;
   if (piece.outcome != PartOutcome::kPage) part.state.job = nullptr;
   const bool goes_on = piece.outcome == PartOutcome::kPage ||

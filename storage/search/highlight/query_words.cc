@@ -62,17 +62,21 @@ void QueryWords::add_forms(std::string_view text, TextFields fields, const Index
   const TermColumn& column = index.words();
   uint64_t documents = 0;
   const bool has_languages = definition_.language_field.has_value();
+  std::vector<std::pair<TermNumber, WordMap<Word>*>> forms;
   column.visit_with_stem(stem, [&](std::string_view, TermNumber number, Language language) {
-    documents += has_languages ? index.count_shown_in(language, column.postings(number))
-                               : documents_with(number, index);
-    return budget_.spend(kTreeSteps);
+    const PostingList& postings = column.postings(number);
+    if (!budget_.spend(kTreeSteps + (has_languages ? postings.size() : 0))) return false;
+    const uint64_t own =
+        has_languages ? index.count_shown_in(language, postings) : documents_with(number, index);
+    documents += own;
+    if (own != 0) forms.emplace_back(number, has_languages ? &forms_[language] : &words_);
+    return true;
   });
   const Word form{fields & definition_.stemmed_fields,
                   {term_count_++, weight_of(Counts::Of::kStem, stem, documents, index)}};
-  column.visit_with_stem(stem, [&](std::string_view word, TermNumber, Language language) {
-    add_word(word, form, has_languages ? forms_[language] : words_);
-    return budget_.spend(kTreeSteps);
-  });
+  for (const auto& [number, words] : forms) {
+    if (budget_.spend(kTreeSteps)) add_word(column.text_of(number), form, *words);
+  }
 }
 
 uint64_t QueryWords::documents_with(TermNumber word, const Index& index) const {
