@@ -380,8 +380,11 @@ class MoveIn {
     if (status.ok()) status = pause_writers(run_, masters_, nodes_to_pause_, kLastPause);
     if (status.ok()) status = catch_up_all();  // the first pause may have ended meanwhile
     if (status.ok()) status = check_masters_unchanged();
-    if (status.ok()) status = read_common_index_names().status();
     if (!status.ok()) return as_final(status);
+    // A cluster that has stopped following may list no indexes until it is a shard. They are
+    // compared again then.
+    status = read_common_index_names().status();
+    if (absl::IsAborted(status)) return status;
     run_.forget("follow");
     run_.on_failure("stop following", [] {
       return "A cluster that has stopped following must be replaced by an empty one if its master "
