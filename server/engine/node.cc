@@ -142,7 +142,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
 }
 
 // The shards go first: they have sessions for the parts of searches, and ending those needs the
-// other members.
+// rest of the node.
 Node::~Node() { shards_.reset(); }
 
 std::unique_ptr<DiskWriter> Node::make_disk_writer() {

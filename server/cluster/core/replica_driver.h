@@ -106,8 +106,8 @@ class ReplicaDriver {
   }
   // A full disk has cut the records after `kept` off the log. do_ready() has to follow.
   void log_tail_lost(storage::Position kept);
-  // Leader: the only member stays in its term though a full disk has cut off all of the term's
-  // records. Nothing is committed without one, so this adds another once there is room.
+  // A leader without other members keeps its term when a full disk drops that term's first record.
+  // Nothing is committed without one, so this appends a no-op once there is room.
   void replace_lost_first_record();
   void warn_of_damage() const;
 

@@ -24,7 +24,7 @@ constexpr std::string_view kLostWhileBusy =
 // Where orphans are merged, a write that the log lacks may still take effect. The record of a
 // command that waits changes a part of a collection, and such records are never merged.
 bool UnansweredCommands::shows_in_log(const ForwardedCommand& command) const {
-  // Each shard logs its part of such a change without naming the command.
+  // Among shards, the record of a change of an index does not name the forwarded command.
   if (command.changes_search_settings && node_.shard_status().checks_slots) return false;
   const bool may_merge = cluster_.membership().divergence == replication::Divergence::kMerge;
   return command.repeat == Repeat::kIfUnlogged && (!may_merge || command.waits_for_key());

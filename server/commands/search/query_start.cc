@@ -5,7 +5,7 @@
 namespace kvorum::server {
 namespace {
 
-// Counting does what the start of a search does. It cannot pause, so it needs no timeout.
+// Makes this shard's search::Counts, in its constructor. The timeout is left to the search itself.
 class CountingJob final : public QueryJob {
  public:
   CountingJob(CommandContext& context, search::Index& index, CountForQuery count)

@@ -64,8 +64,8 @@ class LongSearches {
   }
   [[nodiscard]] bool holds_memory() const { return tick_wanted() || ledger_->owned != 0; }
 
-  // Frees a search that has ended, or else the cursor or part that has been idle longest, if that
-  // is at least so long. False: there is none.
+  // Frees a search that has ended, or else the cursor that has been idle longest, or else such a
+  // part. Those two must have been idle for `least_idle_us`. False: there is none.
   bool free_one(int64_t least_idle_us);
 
   // By their numbers, which are random, so that no other node has the same.

@@ -41,7 +41,7 @@ struct PartOptions {
 struct ShardPart {
   PartOptions options;
 
-  // Monotonic, while it waits to be asked for the next page. LongSearches may then drop `job`.
+  // Monotonic. It is set between two requests of another shard: LongSearches may then drop `job`.
   std::optional<int64_t> idle_since_us;
 
   // --- From the handler.
@@ -95,8 +95,8 @@ inline constexpr int kShardBitsOfCursor = 20;
 
 // Such a command runs at all shards: it changes an index, an alias, synonyms or a dictionary.
 [[nodiscard]] constexpr bool changes_search_settings(const Command& command) {
-  return (command.flags & command_flag::kWrite) && command.group == "search" &&
-         command.keys.first == 0;
+  return command.keys.first == 0 && (command.flags & command_flag::kWrite) &&
+         command.group == "search";
 }
 
 }  // namespace kvorum::server

@@ -19,11 +19,7 @@ using shard_link::PartRequest;
 class PartRunner::Part final : public SessionOwner {
  public:
   Part(PartRunner& runner, std::shared_ptr<LinkChannel> from, uint64_t call)
-      : channel(std::move(from)),
-        reply{call},
-        runner_(runner),
-        listed_(runner.parts_.context.node.index_upkeep().long_searches().parts()),
-        place_(listed_.insert(listed_.end(), &state)) {
+      : channel(std::move(from)), reply{call}, runner_(runner) {
     session.proxy.part = &state;
     // As for a follower's client: the strictest level, whatever the client has asked for.
     session.settings.consistency = Consistency::kLinearizable;
@@ -31,7 +27,7 @@ class PartRunner::Part final : public SessionOwner {
   }
   ~Part() {
     Node& node = runner_.parts_.context.node;
-    listed_.erase(place_);
+    all_parts().erase(place_);
     session.detach_owner();
     node.cluster_interface().session_closed(session);
     node.gates().forget(session);
@@ -52,9 +48,12 @@ class PartRunner::Part final : public SessionOwner {
   std::string failure;   // the next reply, if it is not empty
 
  private:
+  std::list<ShardPart*>& all_parts() {
+    return runner_.parts_.context.node.index_upkeep().long_searches().parts();
+  }
+
   PartRunner& runner_;
-  std::list<ShardPart*>& listed_;
-  const std::list<ShardPart*>::iterator place_;
+  const std::list<ShardPart*>::iterator place_ = all_parts().insert(all_parts().end(), &state);
 };
 
 PartRunner::PartRunner(LeaderParts parts, ReplyHere reply_here)

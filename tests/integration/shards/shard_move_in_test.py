@@ -89,7 +89,7 @@ class MovingIn(MoveInTest):
             self.check_same(keys_at(shard.leader()), keys_at(master))
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
 
-    def test_the_switch_needs_the_same_indexes_and_aligns_their_words(self):
+    def test_the_switch_needs_the_same_indexes_and_aligns_their_definitions(self):
         """The source has no search module, so the clusters get their indexes when they have stopped
         following."""
         masters = self.live_cluster()

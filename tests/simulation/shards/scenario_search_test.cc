@@ -240,7 +240,7 @@ TEST(ShardSearchTest, ADocumentsScoreChangesNoDefinition) {
   EXPECT_EQ(story.ask(kB, "FT.SEARCH j @m:[3,3] NOCONTENT"), "[1 {bar}1]");
 }
 
-// The lock is at one of the two shards, so once the first change loses it with the link.
+// Either shard may keep the lock, so both orders are tried. In one, the lock goes with the link.
 TEST(ShardSearchTest, AChangeThatLosesItsLockIsMadeAgainEverywhere) {
   for (const auto& [first, second] : {std::pair(kA, kB), std::pair(kB, kA)}) {
     SearchScenario story({1, 1});
@@ -444,6 +444,18 @@ TEST(ShardSearchTest, AShardThatNeedsMemoryDropsItsPartOfAnIdleCursor) {
   story.run_ms(100);
   EXPECT_FALSE(story.holds_search(kB));
   EXPECT_THAT(story.ask(kA, read + " COUNT 1000"), StartsWith("-OOM At the shard of node-21:7000"));
+}
+
+TEST(ShardSearchTest, TheAskedShardEndsTheCursorAndNotItsOwnPart) {
+  SearchScenario story({1, 1});
+  story.add_long_keys();
+  const std::string read = story.open_cursor();
+  story.run_ms(500);
+  server::LongSearches& searches = story.node(kA).node()->index_upkeep().long_searches();
+  story.node(kA).post([&] { EXPECT_TRUE(searches.free_one(/*least_idle_us=*/100'000)); });
+  story.run_ms(500);
+  for (const size_t index : {kA, kB}) EXPECT_FALSE(story.holds_search(index));
+  EXPECT_THAT(story.ask(kA, read), StartsWith("-Cursor not found"));
 }
 
 TEST(ShardSearchTest, PartsEndWithTheirCursorOrTheirLink) {
