@@ -1,17 +1,19 @@
 # What `cmake --install` installs, and the Debian package of it: docs/operate/installation.md.
 set(programs kvorum-server kvorum-wal kvorum-compare kvorum-ctl)
 install(TARGETS ${programs} RUNTIME DESTINATION bin)
-# The programs need the C++ library of their compiler. Unless that is Debian's, they bring it along.
+# The programs need the libraries of their compiler. Unless that is Debian's, they bring them along.
 separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}") # they tell clang which library to take
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=libstdc++.so.6
-                OUTPUT_VARIABLE cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE)
-file(REAL_PATH ${cxx_library} cxx_library)
-if(NOT cxx_library MATCHES "^/usr/lib(64)?/")
-  install(FILES ${cxx_library} DESTINATION lib/kvorum RENAME libstdc++.so.6)
-  # A path of the build's own would end in an empty entry, which means the working directory.
-  set_target_properties(${programs} PROPERTIES BUILD_WITH_INSTALL_RPATH ON
-                                               INSTALL_RPATH $ORIGIN/../lib/kvorum)
-endif()
+foreach(name IN ITEMS libstdc++.so.6 libgcc_s.so.1)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=${name}
+                  OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
+  file(REAL_PATH ${library} library)
+  if(NOT library MATCHES "^/usr/lib(64)?/")
+    install(FILES ${library} DESTINATION lib/kvorum RENAME ${name})
+    # A path of the build's own would end in an empty entry, which means the working directory.
+    set_target_properties(${programs} PROPERTIES BUILD_WITH_INSTALL_RPATH ON
+                                                 INSTALL_RPATH $ORIGIN/../lib/kvorum)
+  endif()
+endforeach()
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
 install(FILES ../README.md DESTINATION share/doc/kvorum)
 install(DIRECTORY ../docs DESTINATION share/doc/kvorum

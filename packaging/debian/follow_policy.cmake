@@ -11,10 +11,11 @@ execute_process(COMMAND gzip -9n changelog ../../man/man1/kvorum-server.1
                         ../../man/man1/kvorum-ctl.1
                 WORKING_DIRECTORY "${documents}" COMMAND_ERROR_IS_FATAL ANY)
 
-# CPack fails to split the symbols off a file that has no build id, such as conda-forge's C++ library.
-if(EXISTS "${root}/usr/lib/kvorum")
-  execute_process(COMMAND strip "${root}/usr/lib/kvorum/libstdc++.so.6" COMMAND_ERROR_IS_FATAL ANY)
-endif()
+# CPack fails to split the symbols off a file that has no build id, such as conda-forge's libraries.
+file(GLOB compiler_libraries "${root}/usr/lib/kvorum/*")
+foreach(library IN LISTS compiler_libraries)
+  execute_process(COMMAND strip "${library}" COMMAND_ERROR_IS_FATAL ANY)
+endforeach()
 
 # Whatever the builder's umask is. postinst opens /etc/kvorum to the server.
 execute_process(COMMAND chmod -R u=rwX,go=rX "${root}" COMMAND_ERROR_IS_FATAL ANY)

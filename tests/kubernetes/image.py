@@ -11,11 +11,12 @@ REPOSITORY = "localhost/kvorum"
 # Two names of one image, so that a test can upgrade from the first to the second.
 TAGS = ["first", "second"]
 PROGRAMS = ["kvorum-server", "kvorum-ctl", "kvorum-wal"]
-CXX_LIBRARY = "usr/lib/kvorum/libstdc++.so.6"
+# Debian's are too old for these programs.
+GCC_LIBRARIES = ["usr/lib/kvorum/libstdc++.so.6", "usr/lib/kvorum/libgcc_s.so.1"]
 # As in packaging/container/Containerfile.
 CONFIG = {
     "User": "999:999",
-    # The programs of the last release do not look for CXX_LIBRARY by themselves.
+    # The programs of the last release do not look for GCC_LIBRARIES by themselves.
     "Env": ["PATH=/usr/sbin:/usr/bin", "LD_LIBRARY_PATH=/usr/lib/kvorum"],
     "WorkingDir": "/data",
     "Entrypoint": ["kvorum-server"],
@@ -37,9 +38,10 @@ def write_layer(path, programs):
     with tarfile.open(path, "w", dereference=True) as layer:
         for name in PROGRAMS:
             layer.add(programs / name, f"usr/bin/{name}", filter=executable_by_all)
-        # Debian's C++ library is too old for these programs.
-        library = subprocess.check_output(["c++", "-print-file-name=libstdc++.so.6"], text=True)
-        layer.add(library.strip(), CXX_LIBRARY, filter=executable_by_all)
+        for member in GCC_LIBRARIES:
+            find = ["c++", f"-print-file-name={Path(member).name}"]
+            library = subprocess.check_output(find, text=True).strip()
+            layer.add(library, member, filter=executable_by_all)
         data = tarfile.TarInfo("data")
         data.type, data.mode, data.uid, data.gid = tarfile.DIRTYPE, 0o750, 999, 999
         layer.addfile(data)

@@ -20,7 +20,7 @@ def write_package(path):
     """Only the programs under test. The base image has what apt would have to download."""
     with tempfile.TemporaryDirectory() as name, tarfile.open(ROOT / "image.tar") as archive:
         with tarfile.open(fileobj=archive.extractfile("programs.tar")) as layer:
-            files = [image.CXX_LIBRARY, *(f"usr/bin/{each}" for each in image.PROGRAMS)]
+            files = [*image.GCC_LIBRARIES, *(f"usr/bin/{each}" for each in image.PROGRAMS)]
             layer.extractall(name, [layer.getmember(each) for each in files])
         os.chmod(name, 0o755)
         Path(name, "DEBIAN").mkdir()

@@ -1,5 +1,6 @@
 """install_test.py BUILD RELEASE: `cmake --install`, and how a build finds its commit."""
 
+import os
 import re
 import shlex
 import shutil
@@ -57,6 +58,13 @@ class InstallTest(InDirectory):
         configuration.write_text("edited")
         self.install("/usr/local", self.top)
         self.assertEqual(configuration.read_text(), "edited")
+
+    @unittest.skipIf(os.environ.get("KVORUM_SANITIZE"), "a sanitizer's library is not installed")
+    def test_the_programs_need_no_library_from_the_compilers_folder(self):
+        self.install(self.top)
+        for program in (self.top / "bin").iterdir():
+            # Without its cache, the loader knows only the folders of a plain Debian.
+            run("env", "-u", "LD_LIBRARY_PATH", "ld.so", "--inhibit-cache", program, "--help")
 
     def test_every_example_in_the_configuration_is_valid(self):
         self.install(self.top)
