@@ -249,34 +249,50 @@ class SameAnswers(ShardsTest):
 
 
 class LeavingClients(ShardsTest):
-    def test_the_work_ends_at_all_shards(self):
-        asked, paused, other = shards = [
-            self.candidate(size, "--shard-timeout-ms", "120000") for size in (3, 1, 1)
-        ]
+    def setUp(self):
+        super().setUp()
+        shards = [self.candidate(size, "--shard-timeout-ms", "120000") for size in (3, 1, 1)]
         self.create(*shards)
         with Deployment([shard.leader() for shard in shards]) as client:
             client.run("FT.CREATE", "i", "SCHEMA", "n", "NUMERIC")
             for n in range(60):
                 client.run("HSET", f"k{n}", "n", n, "long", "x" * 100_000)
+        self.asked, self.paused, self.other = shards[0], shards[1].leader(), shards[2].leader()
 
-        def parts_run_at(shard):
-            return int(shard.leader().info("stats")["commands_for_other_nodes"])
+    @contextlib.contextmanager
+    def a_shard_paused(self):
+        self.paused.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.paused.process.send_signal(signal.SIGCONT)
 
-        def waiting_clients(node):
-            return node.ask("CLIENT", "LIST").count(b"name=searcher")
+    def send_and_leave(self, node, command):
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            connection.command("CLIENT", "SETNAME", "searcher")
+            connection.send_raw(encode_command(command.encode().split()))
+        wait_for(lambda: b"name=searcher" not in node.ask("CLIENT", "LIST"), "it is closed")
 
-        before = parts_run_at(other)
-        paused.leader().process.send_signal(signal.SIGSTOP)
-        self.addCleanup(paused.nodes[0].process.send_signal, signal.SIGCONT)
-        for node in asked.nodes:
-            with contextlib.closing(node.endpoint.connect()) as connection:
-                connection.command("CLIENT", "SETNAME", "searcher")
-                connection.send_raw(encode_command(b"FT.AGGREGATE i * LOAD *".split()))
-        wait_for(lambda: parts_run_at(other) == before + 3, "the first pages are made")
-        wait_for(lambda: not any(map(waiting_clients, asked.nodes)), "the clients are closed")
-        paused.nodes[0].process.send_signal(signal.SIGCONT)
-        asked.leader().ask("FT.SEARCH", "i", "@n:[1 1]", "NOCONTENT")
-        self.assertEqual(parts_run_at(other), before + 4)
+    def test_the_work_ends_at_all_shards(self):
+        def parts_run():
+            return int(self.other.info("stats")["commands_for_other_nodes"])
+
+        before = parts_run()
+        with self.a_shard_paused():
+            for node in self.asked.nodes:
+                self.send_and_leave(node, "FT.AGGREGATE i * LOAD *")
+            wait_for(lambda: parts_run() == before + 3, "the first pages are made")
+        self.asked.leader().ask("FT.SEARCH", "i", "@n:[1 1]", "NOCONTENT")
+        self.assertEqual(parts_run(), before + 4)
+
+    def test_a_cursor_ends_with_the_client_that_reads_it(self):
+        for node in self.asked.nodes:
+            _, cursor = node.ask(*"FT.AGGREGATE i * LOAD * WITHCURSOR COUNT 1".split())
+            read = f"FT.CURSOR READ i {cursor} COUNT 100"
+            with self.a_shard_paused():
+                self.send_and_leave(node, read)
+            with self.assertRaisesRegex(Refused, "^Cursor not found"):
+                node.ask(*read.split())
 
 
 class SmallShard(ShardsTest):
