@@ -168,10 +168,8 @@ absl::Status stop_following_at_leader(Procedure& run, NodeClient& node) {
 
 using IndexNames = std::set<std::string>;
 
-// Empty if the user may not list them.
 absl::StatusOr<IndexNames> read_index_names(NodeClient& node) {
   const absl::StatusOr<resp::Reply> names = node.ask({"FT._LIST"});
-  if (error_word(names.status()) == "NOPERM") return IndexNames();
   if (!names.ok()) return names.status();
   return IndexNames(std::from_range, std::views::transform(names->elements, &resp::Reply::text));
 }
@@ -206,7 +204,7 @@ class MoveIn {
     // failed.
     if (std::ranges::all_of(shards_, &WantedShard::is_shard)) {
       if (!options_.switches) return absl::AbortedError("the listed clusters are shards already");
-      if (!run_.begin({step_text(create_command(), shards_.front().node.address())})) return status;
+      if (!run_.begin(plan_to_join())) return status;
       status = run_.send_and_say(shards_.front().node, create_command());
       return status.ok() ? align_indexes() : status;
     }
@@ -298,6 +296,8 @@ class MoveIn {
     return create;
   }
 
+  static Command align_command() { return {"SHARD", "ALIGN", "INDEXES"}; }
+
   Plan plan() const {
     Plan steps;
     for (size_t i = 0; i < shards_.size(); ++i) {
@@ -309,7 +309,15 @@ class MoveIn {
       steps.push_back(base::concat("pause the writers of ", address, " for a day"));
     for (const WantedShard& each : shards_)
       steps.push_back(step_text({"REPLICAOF", "NO", "ONE"}, each.node.address()));
-    steps.push_back(step_text(create_command(), shards_.front().node.address()));
+    steps.append_range(plan_to_join());
+    return steps;
+  }
+
+  Plan plan_to_join() const {
+    const std::string& first = shards_.front().node.address();
+    Plan steps = {step_text(create_command(), first)};
+    if (shards_.size() > 1)
+      steps.push_back(step_text(align_command(), first) + ", if there are search indexes");
     return steps;
   }
 
@@ -356,9 +364,16 @@ class MoveIn {
   // Shards compare definitions argument by argument. An index from a master's copy is spelled
   // differently than the same index from a replicated FT.CREATE.
   absl::Status align_indexes() {
+    if (shards_.size() == 1) return absl::OkStatus();
     const absl::StatusOr<IndexNames> names = read_common_index_names();
-    if (!names.ok() || names->empty() || shards_.size() == 1) return names.status();
-    return run_.send_and_say(shards_.front().node, {"SHARD", "ALIGN", "INDEXES"});
+    if (error_word(names.status()) == "NOPERM") {
+      // Aligning unseen could drop an index that only one master had.
+      say("this user may not send FT._LIST: if there are search indexes, check that all shards "
+          "have the same, and send SHARD ALIGN INDEXES");
+      return absl::OkStatus();
+    }
+    if (!names.ok() || names->empty()) return names.status();
+    return run_.send_and_say(shards_.front().node, align_command());
   }
 
   absl::Status switch_over(bool& create_unanswered) {

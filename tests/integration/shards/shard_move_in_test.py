@@ -15,10 +15,10 @@ from integration.shards.shards_test import ShardsTest, address, keys_at
 class MoveInTest(ShardsTest):
     SLOTS = ((0, 5999, 16000, 16383), (6000, 9999), (10000, 15999))
 
-    def live_cluster(self):
+    def live_cluster(self, *flags):
         masters, buses = [], [free_port() for _ in self.SLOTS]
         for slots, bus in zip(self.SLOTS, buses, strict=True):
-            masters.append(self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus)))
+            masters.append(self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus), *flags))
             masters[-1].ask("CLUSTER", "ADDSLOTSRANGE", *slots)
             masters[0].ask("CLUSTER", "MEET", "127.0.0.1", masters[-1].port, bus)
         wait_for(
@@ -258,8 +258,14 @@ class Switching(MoveInTest):
     def test_a_dry_run_only_shows_the_plan(self):
         output = self.move_in("--switch", "--dry-run")
         self.assertRegex(output, "(?s)plan: REPLICAOF.*plan: pause.*plan: SHARD CREATE")
+        self.assertIn("plan: SHARD ALIGN INDEXES", output)
         self.assertEqual(replication(self.shards[0].leader())["source_phase"], "none")
         self.check_source_serves()
+
+    def test_a_user_who_may_not_list_indexes_is_told_to_align_them(self):
+        self.shards[1].ask("ACL", "SETUSER", "default", "-ft._list")
+        self.shards[1].ask("CONFIG", "SET", "shard-allow-differences", "yes")
+        self.assertIn("may not send FT._LIST", self.move_in("--switch"))
 
     def test_a_refusal_after_the_pause_ends_the_pause(self):
         self.move_in()
