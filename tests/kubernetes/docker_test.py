@@ -44,6 +44,7 @@ class Docker(unittest.TestCase):
     def let_only_this_make_a_package(self, script):
         """tests/package runs the real scripts, which need a compiler and a network."""
         podman.write_package(self.shell.home / "kvorum_1.deb")
+        self.shell.write_script("scripts/install-toolchain", "command -v micromamba")
         for each in (PLAIN, OPTIMISED):
             self.shell.write_script(each, "exit 1")
         self.shell.write_script(script, 'install -D -t "$1" /src/*.deb')

@@ -47,19 +47,23 @@ class Members(KubernetesTest):
         self.release.helm("test")
 
     def test_a_growth_whose_pods_never_start_is_rolled_back(self):
+        def members():
+            return len(self.node("kvorum-1").execute_command("MEMBER LIST"))
+
         self.install_under_load(replicas=1)
         self.namespace.kubectl("create", "quota", "volumes", "--hard=persistentvolumeclaims=1")
         with self.step("grow"):
             self.assertEqual(self.release.start_upgrade(replicas=3).returncode, 0)
-            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 3)
+            # A single node adds others only when the kubelet has delivered its file.
+            wait_until("the learners are added", lambda: members() == 3)
         with self.step("roll back"):
             self.release.helm("rollback", "--wait")
-            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 1)
+            self.assertEqual(members(), 1)
         with self.step("the same with --atomic"):
             upgrade = self.release.helm("upgrade", CHART, "--reuse-values", "--set=replicas=3",
                                         "--atomic", "--timeout=60s", check=False)
             self.assertIn("has been rolled back", upgrade.stderr)
-            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 1)
+            self.assertEqual(members(), 1)
         with self.step("restart"):
             self.namespace.kubectl("delete", "pod/kvorum-1")
             self.wait_for_voters(1)
