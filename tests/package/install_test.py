@@ -1,6 +1,5 @@
 """install_test.py BUILD RELEASE: `cmake --install`, and how a build finds its commit."""
 
-import os
 import re
 import shlex
 import shutil
@@ -59,12 +58,15 @@ class InstallTest(InDirectory):
         self.install("/usr/local", self.top)
         self.assertEqual(configuration.read_text(), "edited")
 
-    @unittest.skipIf(os.environ.get("KVORUM_SANITIZE"), "a sanitizer's library is not installed")
     def test_the_programs_need_no_library_from_the_compilers_folder(self):
         self.install(self.top)
         for program in (self.top / "bin").iterdir():
             # Without its cache, the loader knows only the folders of a plain Debian.
-            run("env", "-u", "LD_LIBRARY_PATH", "ld.so", "--inhibit-cache", program, "--help")
+            found = run("env", "-u", "LD_LIBRARY_PATH", "LD_TRACE_LOADED_OBJECTS=1",
+                        "ld.so", "--inhibit-cache", program)
+            self.assertIn("libgcc_s", found)
+            for line in found.splitlines():
+                self.assertTrue("not found" not in line or "san.so" in line, line)
 
     def test_every_example_in_the_configuration_is_valid(self):
         self.install(self.top)

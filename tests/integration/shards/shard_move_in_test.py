@@ -16,9 +16,10 @@ class MoveInTest(ShardsTest):
     SLOTS = ((0, 5999, 16000, 16383), (6000, 9999), (10000, 15999))
 
     def live_cluster(self, *flags):
+        flags += "--cluster-enabled", "yes"
         masters, buses = [], [free_port() for _ in self.SLOTS]
         for slots, bus in zip(self.SLOTS, buses, strict=True):
-            masters.append(self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus), *flags))
+            masters.append(self.peer(*flags, "--cluster-port", str(bus)))
             masters[-1].ask("CLUSTER", "ADDSLOTSRANGE", *slots)
             masters[0].ask("CLUSTER", "MEET", "127.0.0.1", masters[-1].port, bus)
         wait_for(
