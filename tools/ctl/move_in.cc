@@ -367,7 +367,7 @@ class MoveIn {
     if (shards_.size() == 1) return absl::OkStatus();
     const absl::StatusOr<IndexNames> names = read_common_index_names();
     if (error_word(names.status()) == "NOPERM") {
-      // Aligning unseen could drop an index that only one master had.
+      // Without the comparison, SHARD ALIGN could drop an index that only one master had.
       say("this user may not send FT._LIST: if there are search indexes, check that all shards "
           "have the same, and send SHARD ALIGN INDEXES");
       return absl::OkStatus();

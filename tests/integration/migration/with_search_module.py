@@ -48,7 +48,7 @@ class RealCluster(moving_in.MoveInTest):
         for master, tag in zip(masters, ("bar", "c", "foo"), strict=True):
             master.ask("SEARCH.CLUSTERREFRESH")
             for n in range(3):
-                master.ask("HSET", f"{{{tag}}}{n}", "t", f"red car {tag}", "n", n)
+                master.ask("HSET", f"{{{tag}}}{n}", "t", f"red car {tag}", "n", n, "g", n)
         recording.run_lines(masters[0], """
             FT.CREATE early SCHEMA t TEXT n NUMERIC
             FT.ALIASADD alias early
@@ -61,8 +61,10 @@ class RealCluster(moving_in.MoveInTest):
             FT.CREATE late SCHEMA n NUMERIC
             FT.ALTER early SCHEMA ADD g TAG""")
         self.ctl("move-in", shards, *source, "--switch")
+        totals = {"alias automobile": 9, "early foo": 3, "early @g:{0}": 3, "late @n:[1]": 3}
         for shard in shards:
-            for index, query in ("alias", "automobile"), ("early", "foo"), ("late", "@n:[1 2]"):
-                search = "FT.SEARCH", index, query, "NOCONTENT"
+            for query, total in totals.items():
+                search = "FT.SEARCH", *query.split(), "NOCONTENT"
+                self.assertEqual(shard.ask(*search)[0], total, query)
                 self.assertCountEqual(shard.ask(*search), masters[0].ask(*search), query)
             self.assertEqual(shard.ask("FT.DICTDUMP", "words"), [b"tea"])

@@ -286,11 +286,18 @@ class LeavingClients(ShardsTest):
         self.assertEqual(parts_run(), before + 4)
 
     def test_a_cursor_ends_with_the_client_that_reads_it(self):
+        leader = self.asked.leader()
+
+        def cursors():
+            return int(leader.info("search")["search_global_total_user"])
+
         for node in self.asked.nodes:
             _, cursor = node.ask(*"FT.AGGREGATE i * LOAD * WITHCURSOR COUNT 1".split())
             read = f"FT.CURSOR READ i {cursor} COUNT 100"
-            with self.a_shard_paused():
+            self.assertEqual(cursors(), 1)
+            with self.a_shard_paused():  # so the read cannot reach the last row
                 self.send_and_leave(node, read)
+                wait_for(lambda: cursors() == 0, "the cursor has ended")
             with self.assertRaisesRegex(Refused, "^Cursor not found"):
                 node.ask(*read.split())
 

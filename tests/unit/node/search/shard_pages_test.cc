@@ -1,5 +1,4 @@
 // What a leader makes of damaged pages and counts from another shard.
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "server/commands/search/pages.h"
