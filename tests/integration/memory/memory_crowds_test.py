@@ -28,7 +28,7 @@ class CrowdTest(WitnessTest):
     def start(self, *flags):
         self.members = self.with_witness(
             "--memory-limit", f"{LIMIT_MB}mb", "--fsync", "never", "--write-timeout-ms", "60000",
-            *flags)
+            "--search-timeout", "0", *flags)
         self.leader = self.members.leader()
         self.leader.ask("CONFIG", "SET", "election-timeout-ms", 10_000)  # for a busy machine
         self.follower, self.witness = (node for node in self.members.nodes
