@@ -17,6 +17,13 @@ foreach(library IN LISTS compiler_libraries)
   execute_process(COMMAND strip "${library}" COMMAND_ERROR_IS_FATAL ANY)
 endforeach()
 
+# Copies, for the chmod below. CPack's option for strict modes would make `triggers` executable.
+set(control "${CPACK_TOPLEVEL_DIRECTORY}/control-files")
+foreach(name IN ITEMS conffiles postinst prerm postrm triggers)
+  file(COPY "${CMAKE_CURRENT_LIST_DIR}/${name}" DESTINATION "${control}")
+  list(APPEND CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${control}/${name}")
+endforeach()
+
 # Whatever the builder's umask is. postinst opens /etc/kvorum to the server.
-execute_process(COMMAND chmod -R u=rwX,go=rX "${root}" COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND chmod -R u=rwX,go=rX "${root}" "${control}" COMMAND_ERROR_IS_FATAL ANY)
 execute_process(COMMAND chmod -R o= "${root}/etc/kvorum" COMMAND_ERROR_IS_FATAL ANY)

@@ -41,20 +41,3 @@ changes its members.]])
 # Strips the programs, and puts their symbols into kvorum-dbgsym_*.ddeb.
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
 set(CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_LIST_DIR}/follow_policy.cmake")
-
-# The modes must not depend on the builder's umask, and CPack's own "strict" ones would make
-# `triggers` executable.
-cmake_path(REPLACE_FILENAME CPACK_KVORUM_COMMIT_RECORD control-files OUTPUT_VARIABLE control_copies)
-function(add_control_files)
-  cmake_parse_arguments(PARSE_ARGV 0 control "" "" "FILES;PERMISSIONS")
-  foreach(name IN LISTS control_FILES)
-    set(copy "${control_copies}/${name}")
-    configure_file("${CMAKE_CURRENT_LIST_DIR}/${name}" "${copy}" COPYONLY
-                   FILE_PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ
-                                    ${control_PERMISSIONS})
-    list(APPEND CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${copy}")
-  endforeach()
-  set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA}" PARENT_SCOPE)
-endfunction()
-add_control_files(FILES conffiles triggers)
-add_control_files(FILES postinst prerm postrm PERMISSIONS OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
